@@ -14,10 +14,8 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.api.rpc.MemberListResponse;
 import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
-import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.Options;
@@ -29,6 +27,8 @@ import io.metastore.server.internal.member.startup.InjectedFaults;
 import io.metastore.server.internal.member.startup.RunningMember;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -69,22 +69,14 @@ class EmbeddingTest {
 
     private static void put(MetaStoreServer server, String key, String value) {
         ManagedChannel channel = server.channel();
-        var unused = KVGrpc.newBlockingStub(channel)
-                .put(PutRequest.newBuilder()
-                        .setKey(copyFromUtf8(key))
-                        .setValue(copyFromUtf8(value))
-                        .build());
+        TestClient.of(channel).put(key, value);
         channel.shutdownNow();
     }
 
     private static String get(MetaStoreServer server, String key) {
         ManagedChannel channel = server.channel();
         try {
-            return KVGrpc.newBlockingStub(channel)
-                    .range(RangeRequest.newBuilder().setKey(copyFromUtf8(key)).build())
-                    .getKvs(0)
-                    .getValue()
-                    .toStringUtf8();
+            return TestClient.of(channel).value(key);
         } finally {
             channel.shutdownNow();
         }
@@ -208,9 +200,7 @@ class EmbeddingTest {
                             end.complete(Status.OK);
                         }
                     })
-                    .onNext(WatchRequest.newBuilder()
-                            .setCreateRequest(WatchCreateRequest.newBuilder().setKey(copyFromUtf8("k")))
-                            .build());
+                    .onNext(Requests.watch(WatchCreateRequest.newBuilder().setKey(copyFromUtf8("k"))));
             assertThat(created.await(30, TimeUnit.SECONDS)).isTrue();
 
             server.close();
@@ -232,9 +222,7 @@ class EmbeddingTest {
                     .watch(new StreamObserver<>() {
                         @Override
                         public void onNext(WatchResponse response) {
-                            PutRequest put = PutRequest.newBuilder()
-                                    .setKey(copyFromUtf8("other"))
-                                    .build();
+                            PutRequest put = Requests.put("other");
                             written.complete(KVGrpc.newBlockingStub(channel)
                                     .withDeadlineAfter(20, TimeUnit.SECONDS)
                                     .put(put)
@@ -250,9 +238,7 @@ class EmbeddingTest {
                         @Override
                         public void onCompleted() {}
                     })
-                    .onNext(WatchRequest.newBuilder()
-                            .setCreateRequest(WatchCreateRequest.newBuilder().setKey(copyFromUtf8("k")))
-                            .build());
+                    .onNext(Requests.watch(WatchCreateRequest.newBuilder().setKey(copyFromUtf8("k"))));
 
             assertThat(written.get(30, TimeUnit.SECONDS)).isEqualTo(2);
             channel.shutdownNow();

@@ -10,19 +10,17 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
-import io.metastore.api.rpc.StatusRequest;
-import io.metastore.api.rpc.StatusResponse;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
-import io.metastore.api.rpc.WatchRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.member.startup.Closer;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
@@ -81,11 +79,9 @@ class FatalErrorTest {
         for (ManagedChannel channel : List.of(socket, channel(server))) {
             calls.add(() -> KVGrpc.newBlockingStub(channel).put(PUT));
             calls.add(() -> KVGrpc.newBlockingStub(channel).range(GET));
-            calls.add(() -> status(channel));
+            calls.add(() -> TestClient.of(channel).status());
             var watch = WatchGrpc.newBlockingV2Stub(channel).watch();
-            watch.write(WatchRequest.newBuilder()
-                    .setCreateRequest(WatchCreateRequest.newBuilder().setKey(KEY))
-                    .build());
+            watch.write(Requests.watch(WatchCreateRequest.newBuilder().setKey(KEY)));
             assertThat(watch.read().getCreated()).isTrue();
             openWatches.add(watch::read);
         }
@@ -217,8 +213,7 @@ class FatalErrorTest {
     }
 
     private boolean isLeader(MetaStoreServer member) {
-        StatusResponse status = status(channel(member));
-        return status.getLeader() == status.getHeader().getMemberId();
+        return TestClient.of(channel(member)).leads();
     }
 
     private void flipBitInBlobFiles() throws IOException {
@@ -250,10 +245,6 @@ class FatalErrorTest {
         ManagedChannel channel = server.channel();
         closer.register(channel::shutdownNow);
         return channel;
-    }
-
-    private static StatusResponse status(ManagedChannel channel) {
-        return MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
     }
 
     private static byte[] httpGet(String url) throws IOException {

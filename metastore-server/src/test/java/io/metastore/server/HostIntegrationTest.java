@@ -3,14 +3,14 @@ package io.metastore.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.process.Eventually;
+import io.metastore.server.process.TestClient;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.file.Path;
+import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,17 +35,15 @@ class HostIntegrationTest {
         try (MetaStoreServer a = member("a").meterRegistry(registry).build().start();
                 MetaStoreServer b =
                         member("b").meterRegistry(registry).build().startAsync().get()) {
-            KVGrpc.newBlockingStub(new MemberControl(a).directChannel())
-                    .put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("k"))
-                            .build());
-            while (registry.get("etcd_mvcc_put_total")
-                            .tag("member", "a")
-                            .functionCounter()
-                            .count()
-                    != 1) {
-                Thread.sleep(20);
-            }
+            TestClient.of(new MemberControl(a).directChannel()).put("k");
+            Eventually.await(
+                    Duration.ofMinutes(1),
+                    () -> "the put is counted",
+                    () -> registry.get("etcd_mvcc_put_total")
+                                    .tag("member", "a")
+                                    .functionCounter()
+                                    .count()
+                            == 1);
             assertThat(registry.get("etcd_mvcc_put_total")
                             .tag("member", "b")
                             .functionCounter()

@@ -1,12 +1,10 @@
 package io.metastore.server.compat;
 
 import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.TestClient;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 
 /** Waits for the storage version, which etcd updates in the background. */
 public final class StorageVersions {
@@ -26,10 +24,10 @@ public final class StorageVersions {
                 Eventually.await(
                         TIMEOUT,
                         () -> "%s has storage version %s".formatted(member.endpoint(), version),
-                        () -> MaintenanceGrpc.newBlockingStub(channel)
-                                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                                .withWaitForReady()
-                                .status(StatusRequest.getDefaultInstance())
+                        () -> TestClient.of(channel)
+                                .within(TIMEOUT)
+                                .waitingForReady()
+                                .status()
                                 .getStorageVersion()
                                 .equals(version));
             } finally {

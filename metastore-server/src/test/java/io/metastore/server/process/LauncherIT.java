@@ -2,11 +2,6 @@ package io.metastore.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.ProcFs;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -55,7 +50,7 @@ class LauncherIT {
             List.of("USR1", "USR2", "ALRM", "VTALRM", "PROF", "XCPU", "XFSZ", "IO", "PWR", "PIPE")
                     .forEach(member::signal);
 
-            put(member, "k", "v");
+            TestClient.of(member).waitingForReady().put("k", "v");
             assertThat(member.stop()).isZero();
         }
     }
@@ -63,12 +58,12 @@ class LauncherIT {
     @Test
     void stopsOnSigtermAndRestartsWithAllData() {
         try (ProcessMember member = start()) {
-            put(member, "k", "v");
+            TestClient.of(member).waitingForReady().put("k", "v");
 
             member.stop();
 
             member.start();
-            assertThat(get(member, "k")).isEqualTo("v");
+            assertThat(TestClient.of(member).waitingForReady().value("k")).isEqualTo("v");
         }
     }
 
@@ -97,13 +92,13 @@ class LauncherIT {
     @Test
     void resumesAfterSigstop() {
         try (ProcessMember member = start()) {
-            put(member, "k", "before");
+            TestClient.of(member).waitingForReady().put("k", "before");
             member.pause();
             member.resume();
 
-            put(member, "k", "after");
+            TestClient.of(member).waitingForReady().put("k", "after");
 
-            assertThat(get(member, "k")).isEqualTo("after");
+            assertThat(TestClient.of(member).waitingForReady().value("k")).isEqualTo("after");
         }
     }
 
@@ -203,7 +198,7 @@ class LauncherIT {
         Program program = Binaries.metastore().withEnvironment("JAVA_TOOL_OPTIONS", "-Djava.io.tmpdir=" + temporary);
         try (ProcessMember member = new ProcessMember(program, directory.resolve("data")).start()) {
             for (int i = 0; i < 3; i++) {
-                put(member, "k", "v");
+                TestClient.of(member).waitingForReady().put("k", "v");
                 member.kill();
                 member.start();
             }
@@ -233,32 +228,5 @@ class LauncherIT {
 
     private ProcessMember start() {
         return new ProcessMember(Binaries.metastore(), directory.resolve("data")).start();
-    }
-
-    private static void put(ProcessMember member, String key, String value) {
-        ManagedChannel channel = member.channel();
-        KVGrpc.newBlockingStub(channel)
-                .withWaitForReady()
-                .withDeadlineAfter(30, TimeUnit.SECONDS)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .setValue(ByteString.copyFromUtf8(value))
-                        .build());
-        channel.shutdownNow();
-    }
-
-    private static String get(ProcessMember member, String key) {
-        ManagedChannel channel = member.channel();
-        String value = KVGrpc.newBlockingStub(channel)
-                .withWaitForReady()
-                .withDeadlineAfter(30, TimeUnit.SECONDS)
-                .range(RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build())
-                .getKvs(0)
-                .getValue()
-                .toStringUtf8();
-        channel.shutdownNow();
-        return value;
     }
 }

@@ -7,7 +7,6 @@ import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.grpc.CallOptions;
-import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptors;
 import io.grpc.ManagedChannel;
@@ -18,15 +17,7 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.rpc.AuthEnableRequest;
 import io.metastore.api.rpc.AuthGrpc;
-import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
-import io.metastore.api.rpc.AuthenticateRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
-import io.metastore.api.rpc.RequestOp;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.StatusResponse;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
@@ -128,7 +119,10 @@ class AbuseIT {
         cluster = new ProcessCluster(program, directory, 3);
         cluster.members().forEach(ProcessMember::withTlsAndPlaintext);
         cluster.start();
-        member = cluster.members().stream().filter(AbuseIT::isLeader).findAny().orElseThrow();
+        member = cluster.members().stream()
+                .filter(each -> TestClient.of(each).leads())
+                .findAny()
+                .orElseThrow();
         channel = member.channel();
     }
 
@@ -192,7 +186,7 @@ class AbuseIT {
             }
         });
         assertServesDuring(5_000, "unread responses of 700 KB", times -> {
-            kv().put(put("abc", 525_000)).get();
+            kv().put(Requests.put("abc", new byte[525_000])).get();
             open(times / 100, range("{\"key\":\"YWJj\"}").repeat(100));
         });
         assertServesDuring(900, "requests of malformed JSON", times -> {
@@ -246,28 +240,25 @@ class AbuseIT {
         assertServesDuring(50_000, "watches of the key that the other client puts", this::watch);
         assertServesDuring(200, "MB for a watcher that never reads", times -> {
             watchWithoutReading("unread");
-            calls(times, Code.OK, () -> kv().put(put("unread", 1_000_000)));
+            calls(times, Code.OK, () -> kv().put(Requests.put("unread", new byte[1_000_000])));
         });
     }
 
     private void logins() throws Exception {
         AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
-        auth.userAdd(AuthUserAddRequest.newBuilder()
-                .setName("root")
-                .setPassword(PASSWORD)
-                .build());
-        auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser("root")
-                .setRole("root")
-                .build());
+        auth.userAdd(Requests.addUser("root", PASSWORD));
+        auth.userGrantRole(Requests.grantRole("root", "root"));
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
-        credentials.put(TOKEN, auth.authenticate(login(PASSWORD)).getToken());
+        credentials.put(
+                TOKEN,
+                auth.authenticate(Requests.authenticate("root", PASSWORD)).getToken());
 
         // Each password check takes tens of milliseconds of CPU time.
         assertServesDuring(200, "wrong passwords at once", times -> {
             List<ListenableFuture<?>> logins = new ArrayList<>();
             for (int i = 0; i < times; i++) {
-                logins.add(AuthGrpc.newFutureStub(channel).authenticate(login(WRONG_PASSWORD + i)));
+                logins.add(AuthGrpc.newFutureStub(channel)
+                        .authenticate(Requests.authenticate("root", WRONG_PASSWORD + i)));
             }
             assertThat(codesOf(logins)).containsOnly(Code.INVALID_ARGUMENT);
         });
@@ -299,14 +290,7 @@ class AbuseIT {
         Metadata headers = new Metadata();
         headers.put(TOKEN, token);
         return kv().withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers))
-                .put(put("by-token", 1));
-    }
-
-    private static AuthenticateRequest login(String password) {
-        return AuthenticateRequest.newBuilder()
-                .setName("root")
-                .setPassword(password)
-                .build();
+                .put(Requests.put("by-token", new byte[1]));
     }
 
     /** @param fullCount the number of repetitions in a full run; 0 if the abuse has no count */
@@ -362,24 +346,11 @@ class AbuseIT {
         }
     }
 
-    private static boolean isLeader(ProcessMember candidate) {
-        ManagedChannel dedicated = candidate.channel();
-        try {
-            StatusResponse status = status(dedicated);
-            return status.getLeader() == status.getHeader().getMemberId();
-        } finally {
-            dedicated.shutdownNow();
-        }
-    }
-
     private StatusResponse statusAsRoot() {
-        return status(ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(credentials)));
-    }
-
-    private static StatusResponse status(Channel of) {
-        return MaintenanceGrpc.newBlockingStub(of)
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .status(StatusRequest.getDefaultInstance());
+        return TestClient.of(
+                        ClientInterceptors.intercept(channel, MetadataUtils.newAttachHeadersInterceptor(credentials)))
+                .within(TIMEOUT)
+                .status();
     }
 
     private long openSockets() {
@@ -511,22 +482,22 @@ class AbuseIT {
     }
 
     private KVGrpc.KVFutureStub kv() {
-        return KVGrpc.newFutureStub(channel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        return KVGrpc.newFutureStub(channel).withDeadlineAfter(TIMEOUT);
     }
 
     private ListenableFuture<?> bomb() {
-        return kv().withCompression("gzip").put(put("bomb", 16 << 20));
+        return kv().withCompression("gzip").put(Requests.put("bomb", new byte[16 << 20]));
     }
 
     private ListenableFuture<?> largePut() {
-        return kv().put(put("large", 1_500_000));
+        return kv().put(Requests.put("large", new byte[1_500_000]));
     }
 
     private void fill() throws Exception {
         for (int from = 0; from < 1_000; from += 100) {
             TxnRequest.Builder txn = TxnRequest.newBuilder();
             for (int i = from; i < from + 100; i++) {
-                txn.addSuccess(RequestOp.newBuilder().setRequestPut(put("r/" + i, 10)));
+                txn.addSuccess(Requests.op(Requests.put("r/" + i, new byte[10])));
             }
             kv().txn(txn.build()).get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         }
@@ -536,19 +507,14 @@ class AbuseIT {
     private ListenableFuture<?> ranges() {
         TxnRequest.Builder txn = TxnRequest.newBuilder();
         for (int i = 0; i < 128; i++) {
-            txn.addSuccess(RequestOp.newBuilder()
-                    .setRequestRange(RangeRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("r/"))
-                            .setRangeEnd(ByteString.copyFromUtf8("r0"))));
+            txn.addSuccess(Requests.op(Requests.range("r/", "r0")));
         }
         return kv().txn(txn.build());
     }
 
     /** Spreads the watches evenly over five streams that read every response. */
     private void watch(int watches) {
-        WatchRequest create = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(Probe.KEY))
-                .build();
+        WatchRequest create = Requests.watch(WatchCreateRequest.newBuilder().setKey(Probe.KEY));
         AtomicInteger created = new AtomicInteger();
         for (int stream = 0; stream < 5; stream++) {
             ManagedChannel dedicated = member.channel();
@@ -594,17 +560,8 @@ class AbuseIT {
                 },
                 new Metadata());
         call.request(1);
-        call.sendMessage(WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)))
-                .build());
+        call.sendMessage(Requests.watch(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key))));
         assertThat(created.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).getCreated())
                 .isTrue();
-    }
-
-    private static PutRequest put(String key, int bytes) {
-        return PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(ByteString.copyFrom(new byte[bytes]))
-                .build();
     }
 }

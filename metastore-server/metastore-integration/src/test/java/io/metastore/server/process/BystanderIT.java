@@ -16,11 +16,7 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.rpc.AuthEnableRequest;
 import io.metastore.api.rpc.AuthGrpc;
-import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
-import io.metastore.api.rpc.AuthenticateRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseKeepAliveResponse;
@@ -95,17 +91,13 @@ class BystanderIT {
 
         AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(connect());
         for (String name : List.of("root", "app")) {
-            auth.userAdd(AuthUserAddRequest.newBuilder()
-                    .setName(name)
-                    .setPassword(PASSWORD)
-                    .build());
+            auth.userAdd(Requests.addUser(name, PASSWORD));
         }
-        auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser("root")
-                .setRole("root")
-                .build());
+        auth.userGrantRole(Requests.grantRole("root", "root"));
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
-        credentials.put(TOKEN, auth.authenticate(login("root", PASSWORD)).getToken());
+        credentials.put(
+                TOKEN,
+                auth.authenticate(Requests.authenticate("root", PASSWORD)).getToken());
         // The first HTTPS request loads the JDK's TLS classes on both sides.
         assertThat(get("/health", 60)).startsWith("HTTP/1.1 200");
     }
@@ -154,7 +146,7 @@ class BystanderIT {
 
     private void guessRepeatedly(Channel channel, AtomicInteger rejected) {
         ListenableFuture<?> guess = AuthGrpc.newFutureStub(channel)
-                .authenticate(login("app", UUID.randomUUID().toString()));
+                .authenticate(Requests.authenticate("app", UUID.randomUUID().toString()));
         guess.addListener(
                 () -> {
                     try {
@@ -172,9 +164,7 @@ class BystanderIT {
 
     private void assertBystanderIsServed() throws Exception {
         Channel channel = connectAsRoot();
-        long lease = LeaseGrpc.newBlockingStub(channel)
-                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(SECONDS).build())
-                .getID();
+        long lease = TestClient.of(channel).grant(0, SECONDS);
         BlockingQueue<Long> ttls = new LinkedBlockingQueue<>();
         StreamObserver<LeaseKeepAliveRequest> renewals = LeaseGrpc.newStub(channel)
                 .leaseKeepAlive(new StreamObserver<>() {
@@ -196,7 +186,7 @@ class BystanderIT {
                 () -> assertThat(get("/readyz")).startsWith("HTTP/1.1 200"),
                 () -> AuthGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(SECONDS, TimeUnit.SECONDS)
-                        .authenticate(login("root", PASSWORD)));
+                        .authenticate(Requests.authenticate("root", PASSWORD)));
         LongSummaryStatistics millis = new LongSummaryStatistics();
         long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(RUN_SECONDS);
         while (System.nanoTime() - end < 0) {
@@ -236,12 +226,5 @@ class BystanderIT {
 
     private Channel connectAsRoot() {
         return ClientInterceptors.intercept(connect(), MetadataUtils.newAttachHeadersInterceptor(credentials));
-    }
-
-    private static AuthenticateRequest login(String name, String password) {
-        return AuthenticateRequest.newBuilder()
-                .setName(name)
-                .setPassword(password)
-                .build();
     }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.Event;
 import io.metastore.api.rpc.KVGrpc;
@@ -58,13 +57,10 @@ class CatchesRealBugIT {
             ManagedChannel channel = member.channel();
             KVGrpc.KVBlockingStub kv =
                     KVGrpc.newBlockingStub(channel).withWaitForReady().withDeadlineAfter(60, TimeUnit.SECONDS);
-            PutRequest put = PutRequest.newBuilder().setKey(KEY).setValue(KEY).build();
+            PutRequest put = Requests.put(KEY, KEY);
             kv.put(put);
             kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(KEY).build());
-            kv.compact(CompactionRequest.newBuilder()
-                    .setRevision(3)
-                    .setPhysical(true)
-                    .build());
+            kv.compact(Requests.compact(3, true));
             kv.put(put);
             RecordedWatch watch = RecordedWatch.start(
                     channel,

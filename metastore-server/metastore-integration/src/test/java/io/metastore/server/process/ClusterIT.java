@@ -8,16 +8,12 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.EtcdError;
-import io.metastore.api.rpc.CompactionRequest;
-import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.ResponseHeader;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import java.io.IOException;
@@ -158,10 +154,7 @@ class ClusterIT {
         lagging.start();
 
         Channels.of(lagging).resetConnectBackoff();
-        RangeRequest serializableRead = RangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("k"))
-                .setSerializable(true)
-                .build();
+        RangeRequest serializableRead = Requests.get("k", true);
         assertThat(kv(lagging).range(serializableRead).getHeader().getRevision())
                 .isEqualTo(committed);
     }
@@ -192,11 +185,7 @@ class ClusterIT {
         byte[] value = new byte[1 << 20];
         for (int i = 0; i < 8; i++) {
             new Random(i).nextBytes(value);
-            var unused = kv(leader)
-                    .put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("large"))
-                            .setValue(ByteString.copyFrom(value))
-                            .build());
+            kv(leader).put(Requests.put("large", value));
         }
         writeUntilLogIsTruncated(leader, "k");
     }
@@ -283,8 +272,7 @@ class ClusterIT {
         put(leader, "old", 5);
         put(leader, "old", 5);
         long compacted = header(leader).getRevision();
-        var unused = kv(leader)
-                .compact(CompactionRequest.newBuilder().setRevision(compacted).build());
+        kv(leader).compact(Requests.compact(compacted, false));
         ByteString key = ByteString.copyFromUtf8("beside");
         RangeRequest compactedRead =
                 RangeRequest.newBuilder().setKey(key).setRevision(compacted - 1).build();
@@ -309,9 +297,7 @@ class ClusterIT {
     }
 
     private static KVGrpc.KVBlockingStub kv(ProcessMember member) {
-        return KVGrpc.newBlockingStub(Channels.of(member))
-                .withWaitForReady()
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        return KVGrpc.newBlockingStub(Channels.of(member)).withWaitForReady().withDeadlineAfter(TIMEOUT);
     }
 
     /** The resumed member still considers itself leader, and receives the read before any peer message. */
@@ -319,15 +305,13 @@ class ClusterIT {
     void resumedLeaderServesNoStaleRead() throws Exception {
         ProcessMember paused = awaitLeader();
         ProcessMember other = otherThan(paused);
-        RangeRequest request = RangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("while it was paused"))
-                .build();
+        RangeRequest request = Requests.get("while it was paused");
         ListenableFuture<RangeResponse> pendingRead;
         paused.pause();
         try {
             Eventually.answer(OUTAGE_TIMEOUT, () -> put(other, "while it was paused", 2));
             pendingRead = KVGrpc.newFutureStub(Channels.of(paused))
-                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                    .withDeadlineAfter(TIMEOUT)
                     .range(request);
             // Gives the request time to arrive.
             assertThat(Eventually.holds(Duration.ofMillis(200), pendingRead::isDone))
@@ -353,10 +337,7 @@ class ClusterIT {
     }
 
     private static ResponseHeader header(ProcessMember member) {
-        return MaintenanceGrpc.newBlockingStub(Channels.of(member))
-                .withDeadlineAfter(5, TimeUnit.SECONDS)
-                .status(StatusRequest.getDefaultInstance())
-                .getHeader();
+        return TestClient.of(Channels.of(member)).within(5).status().getHeader();
     }
 
     private static void write(ProcessMember member, Set<String> acknowledged, AtomicBoolean stopped) {
@@ -377,10 +358,7 @@ class ClusterIT {
         KVGrpc.newBlockingStub(channel)
                 .withWaitForReady()
                 .withDeadlineAfter(seconds, TimeUnit.SECONDS)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .setValue(ByteString.copyFromUtf8("v"))
-                        .build());
+                .put(Requests.put(key, "v"));
         return true;
     }
 
@@ -403,12 +381,8 @@ class ClusterIT {
         return Eventually.answer(
                 TIMEOUT,
                 () -> cluster.members().stream()
-                        .filter(member -> {
-                            var status = MaintenanceGrpc.newBlockingStub(Channels.of(member))
-                                    .withDeadlineAfter(5, TimeUnit.SECONDS)
-                                    .status(StatusRequest.getDefaultInstance());
-                            return status.getLeader() == status.getHeader().getMemberId();
-                        })
+                        .filter(member ->
+                                TestClient.of(Channels.of(member)).within(5).leads())
                         .findFirst()
                         .orElseThrow());
     }
@@ -418,9 +392,9 @@ class ClusterIT {
                 TIMEOUT,
                 () -> "equal hashes",
                 () -> cluster.members().stream()
-                                .map(member -> MaintenanceGrpc.newBlockingStub(Channels.of(member))
-                                        .withDeadlineAfter(5, TimeUnit.SECONDS)
-                                        .hashKV(HashKVRequest.getDefaultInstance()))
+                                .map(member -> TestClient.of(Channels.of(member))
+                                        .within(5)
+                                        .hash())
                                 .map(hash -> hash.getHash() + "@" + hash.getHashRevision())
                                 .distinct()
                                 .count()

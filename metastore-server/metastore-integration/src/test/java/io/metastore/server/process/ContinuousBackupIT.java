@@ -7,22 +7,15 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.EtcdError;
-import io.metastore.api.rpc.CompactionRequest;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.Event;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.KeyValue;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseRevokeRequest;
-import io.metastore.api.rpc.LeaseTimeToLiveRequest;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.PutResponse;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
-import io.metastore.api.rpc.StatusRequest;
-import io.metastore.api.rpc.StatusResponse;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
@@ -92,13 +85,7 @@ class ContinuousBackupIT {
             cluster.member(2).runBy(program.withEnvironment("ETCD_BACKUP_DIR", separate.toString()));
             cluster.start();
             // Makes snapshots long enough to be interrupted.
-            call(
-                    cluster.member(0),
-                    channel -> kv(channel)
-                            .put(PutRequest.newBuilder()
-                                    .setKey(ByteString.copyFromUtf8("large"))
-                                    .setValue(ByteString.copyFrom(new byte[1 << 20]))
-                                    .build()));
+            call(cluster.member(0), channel -> kv(channel).put(Requests.put("large", new byte[1 << 20])));
             for (int i = 0; i < WRITERS; i++) {
                 ProcessMember member = cluster.member(i % 3);
                 writers.execute(() -> write(member));
@@ -109,7 +96,7 @@ class ContinuousBackupIT {
                 ProcessMember leader = Eventually.answer(
                         TIMEOUT,
                         () -> cluster.members().stream()
-                                .filter(ContinuousBackupIT::isLeader)
+                                .filter(member -> TestClient.of(member).leads())
                                 .findFirst()
                                 .orElseThrow());
                 recordAndCompact(leader);
@@ -245,10 +232,7 @@ class ContinuousBackupIT {
         for (KeyValue key : now.getKvsList()) {
             if (key.getLease() != 0) {
                 assertThat(LeaseGrpc.newBlockingStub(channel)
-                                .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                                        .setID(key.getLease())
-                                        .setKeys(true)
-                                        .build())
+                                .leaseTimeToLive(Requests.timeToLive(key.getLease(), true))
                                 .getKeysList())
                         .contains(key.getKey());
             }
@@ -293,10 +277,7 @@ class ContinuousBackupIT {
 
     private static boolean compact(ManagedChannel channel, long revision) {
         try {
-            return kv(channel)
-                    .compact(
-                            CompactionRequest.newBuilder().setRevision(revision).build())
-                    .hasHeader();
+            return kv(channel).compact(Requests.compact(revision, false)).hasHeader();
         } catch (StatusRuntimeException failure) {
             return String.valueOf(failure.getMessage()).contains("has been compacted");
         }
@@ -345,9 +326,7 @@ class ContinuousBackupIT {
             try {
                 var leases = LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(2, TimeUnit.SECONDS);
                 var kv = kv(channel).withDeadlineAfter(2, TimeUnit.SECONDS);
-                long lease = leases.leaseGrant(
-                                LeaseGrantRequest.newBuilder().setTTL(600).build())
-                        .getID();
+                long lease = leases.leaseGrant(Requests.grant(0, 600)).getID();
                 for (int i = 0; i < 6; i++) {
                     PutResponse put = kv.put(PutRequest.newBuilder()
                             .setKey(key(random.nextInt(100)))
@@ -362,10 +341,7 @@ class ContinuousBackupIT {
                                         .setID(lease)
                                         .build())
                                 .getHeader()
-                        : kv.deleteRange(DeleteRangeRequest.newBuilder()
-                                        .setKey(key(first))
-                                        .setRangeEnd(key(first + 3))
-                                        .build())
+                        : kv.deleteRange(Requests.delete(key(first), key(first + 3)))
                                 .getHeader();
                 LockSupport.parkNanos(200_000_000); // leaves CPU for the member that restarts
             } catch (StatusRuntimeException memberOrLeaderIsDown) {
@@ -430,12 +406,6 @@ class ContinuousBackupIT {
                                 + System.getenv("PATH"));
         shells.add(builder.start());
         return output;
-    }
-
-    private static boolean isLeader(ProcessMember member) {
-        StatusResponse status = call(
-                member, channel -> MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance()));
-        return status.getLeader() == status.getHeader().getMemberId();
     }
 
     private static <T> T call(ProcessMember member, Function<ManagedChannel, T> call) {

@@ -2,10 +2,7 @@ package io.metastore.server.process;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
-import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchResponse;
@@ -20,7 +17,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -114,13 +110,7 @@ final class CrashLoop {
     private void grantLeases() {
         ManagedChannel channel = member.channel();
         for (int id = 1; id <= Workload.LEASES; id++) {
-            LeaseGrpc.newBlockingStub(channel)
-                    .withWaitForReady()
-                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                    .leaseGrant(LeaseGrantRequest.newBuilder()
-                            .setID(id)
-                            .setTTL(1_000_000)
-                            .build());
+            TestClient.of(channel).waitingForReady().within(TIMEOUT).grant(id, 1_000_000);
         }
         channel.shutdownNow();
     }
@@ -173,9 +163,7 @@ final class CrashLoop {
             // The response does not matter: findViolations() checks whether the compaction happened.
             long to = compacted + 1 + (long) (random.nextDouble() * (log.lastRevision() - compacted));
             KVGrpc.newFutureStub(channel)
-                    .compact(CompactionRequest.newBuilder()
-                            .setRevision(Math.max(1, Math.min(to, log.lastRevision())))
-                            .build())
+                    .compact(Requests.compact(Math.max(1, Math.min(to, log.lastRevision())), false))
                     .addListener(() -> {}, Runnable::run);
         }
     }
@@ -196,7 +184,7 @@ final class CrashLoop {
         try {
             long revision = KVGrpc.newBlockingStub(channel)
                     .withWaitForReady()
-                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                    .withDeadlineAfter(TIMEOUT)
                     .range(RangeRequest.newBuilder().setKey(ZERO).build())
                     .getHeader()
                     .getRevision();

@@ -2,14 +2,8 @@ package io.metastore.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.metastore.api.rpc.HashKVRequest;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
@@ -52,13 +46,7 @@ class DamageIT {
         member = new ProcessMember(Binaries.metastore(), shared.resolve("data")).start();
         ManagedChannel channel = member.channel();
         for (int i = 0; i < WRITES; i++) {
-            KVGrpc.newBlockingStub(channel)
-                    .withWaitForReady()
-                    .withDeadlineAfter(30, TimeUnit.SECONDS)
-                    .put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("k" + i))
-                            .setValue(ByteString.copyFromUtf8(text(i)))
-                            .build());
+            TestClient.of(channel).waitingForReady().within(30).put("k" + i, text(i));
         }
         channel.shutdownNow();
         member.kill();
@@ -165,13 +153,7 @@ class DamageIT {
         Random random = new Random(1);
         for (int i = 0; i < 2 * SMALL_CACHE_BYTES / LARGE_VALUE_BYTES; i++) {
             random.nextBytes(incompressible);
-            var unused = KVGrpc.newBlockingStub(channel)
-                    .withWaitForReady()
-                    .withDeadlineAfter(30, TimeUnit.SECONDS)
-                    .put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("large" + i))
-                            .setValue(ByteString.copyFrom(incompressible))
-                            .build());
+            TestClient.of(channel).waitingForReady().within(30).put("large" + i, incompressible);
         }
     }
 
@@ -189,9 +171,7 @@ class DamageIT {
 
     private static void readAllRevisions(ManagedChannel channel) {
         try {
-            var unused = MaintenanceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(5, TimeUnit.SECONDS)
-                    .hashKV(HashKVRequest.getDefaultInstance());
+            TestClient.of(channel).within(5).hash();
         } catch (StatusRuntimeException refused) {
             // Expected: the read fails as the member starts to exit.
         }
@@ -227,16 +207,7 @@ class DamageIT {
     }
 
     private void assertAllKeysPresent() {
-        ManagedChannel channel = member.channel();
-        long count = KVGrpc.newBlockingStub(channel)
-                .withWaitForReady()
-                .withDeadlineAfter(30, TimeUnit.SECONDS)
-                .range(RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("k"))
-                        .setRangeEnd(ByteString.copyFromUtf8("l"))
-                        .build())
-                .getCount();
-        channel.shutdownNow();
+        long count = TestClient.of(member).waitingForReady().range("k", "l").getCount();
         assertThat(count).isEqualTo(WRITES);
     }
 

@@ -2,13 +2,10 @@ package io.metastore.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.DefragmentRequest;
 import io.metastore.api.rpc.HashKVRequest;
-import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.SnapshotRequest;
 import io.metastore.server.process.failpoints.Failpoint;
 import io.metastore.server.process.failpoints.Trap;
@@ -51,13 +48,7 @@ class DefragmentIT {
     }
 
     private static void assertServes(ManagedChannel channel) {
-        long revision = KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(TIMEOUT)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("k"))
-                        .build())
-                .getHeader()
-                .getRevision();
+        long revision = TestClient.of(channel).within(TIMEOUT).put("k");
         MaintenanceGrpc.MaintenanceBlockingStub maintenance =
                 MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT);
         assertThat(maintenance.hashKV(HashKVRequest.getDefaultInstance()).getHashRevision())

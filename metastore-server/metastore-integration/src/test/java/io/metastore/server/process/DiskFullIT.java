@@ -12,13 +12,11 @@ import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.DefragmentRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.api.rpc.MoveLeaderRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.StatusResponse;
 import io.metastore.api.rpc.TxnRequest;
 import java.io.IOException;
@@ -26,7 +24,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -109,14 +106,17 @@ class DiskFullIT {
             assertThat(disk.fill(1)).isLessThan(16 << 20);
 
             assertThatThrownBy(
-                            () -> maintenance(member, stub -> stub.defragment(DefragmentRequest.getDefaultInstance())),
+                            () -> TestClient.of(member)
+                                    .within(10)
+                                    .maintenance()
+                                    .defragment(DefragmentRequest.getDefaultInstance()),
                             "%s bytes free",
                             disk.root().toFile().getUsableSpace())
                     .hasMessageContaining("bytes of free disk space");
             assertThat(delete(channel, "k0")).isTrue();
 
             disk.freeSpace();
-            maintenance(member, stub -> stub.defragment(DefragmentRequest.getDefaultInstance()));
+            TestClient.of(member).within(10).maintenance().defragment(DefragmentRequest.getDefaultInstance());
             assertThat(count(channel)).isOne();
             channel.shutdownNow();
         }
@@ -184,23 +184,14 @@ class DiskFullIT {
     }
 
     private static StatusResponse status(ProcessMember member) {
-        return maintenance(member, stub -> stub.status(StatusRequest.getDefaultInstance()));
+        return TestClient.of(member).within(10).status();
     }
 
     private static void transferLeadership(ProcessMember leader, long target) {
-        var unused = maintenance(
-                leader,
-                stub -> stub.moveLeader(
-                        MoveLeaderRequest.newBuilder().setTargetID(target).build()));
-    }
-
-    private static <T> T maintenance(ProcessMember member, Function<MaintenanceGrpc.MaintenanceBlockingStub, T> call) {
-        ManagedChannel channel = member.channel();
-        try {
-            return call.apply(MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(10, TimeUnit.SECONDS));
-        } finally {
-            channel.shutdownNow();
-        }
+        TestClient.of(leader)
+                .within(10)
+                .maintenance()
+                .moveLeader(MoveLeaderRequest.newBuilder().setTargetID(target).build());
     }
 
     private static KVGrpc.KVBlockingStub kv(ManagedChannel channel) {
@@ -208,10 +199,7 @@ class DiskFullIT {
     }
 
     private static void put(ManagedChannel channel, String key) {
-        var unused = kv(channel)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build());
+        kv(channel).put(Requests.put(key));
     }
 
     private static boolean isRefused(ManagedChannel channel) {

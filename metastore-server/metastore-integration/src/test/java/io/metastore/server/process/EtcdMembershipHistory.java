@@ -9,7 +9,6 @@ import io.grpc.StatusRuntimeException;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.Member;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.api.rpc.MemberPromoteRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
@@ -136,11 +135,7 @@ final class EtcdMembershipHistory implements AutoCloseable {
         request(
                 learner ? "add learner" : "add voter",
                 member,
-                () -> cluster()
-                        .memberAdd(MemberAddRequest.newBuilder()
-                                .addPeerURLs(url)
-                                .setIsLearner(learner)
-                                .build()));
+                () -> cluster().memberAdd(Requests.addMember(url, learner)));
     }
 
     private void promote(long id) throws Exception {

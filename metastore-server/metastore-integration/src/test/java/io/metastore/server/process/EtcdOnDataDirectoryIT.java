@@ -2,10 +2,6 @@ package io.metastore.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -21,7 +17,7 @@ class EtcdOnDataDirectoryIT {
         Program etcd = Binaries.etcd();
         Program ours = Binaries.metastore();
         try (ProcessMember member = new ProcessMember(ours, directory.resolve("data")).start()) {
-            assertThat(put(member)).isEqualTo(2);
+            assertThat(TestClient.of(member).put("k")).isEqualTo(2);
             member.kill();
             assertThat(member.runBy(etcd).startRefused()).contains("member/snap");
 
@@ -30,23 +26,11 @@ class EtcdOnDataDirectoryIT {
                 Files.delete(member.dataDir().resolve("member").resolve(guard));
             }
             member.start().kill();
-            assertThat(put(member.runBy(ours).start())).isEqualTo(3);
+            assertThat(TestClient.of(member.runBy(ours).start()).put("k")).isEqualTo(3);
             member.kill();
 
             Program withOwnWal = etcd.withFlags("--wal-dir=" + directory.resolve("wal"));
             assertThat(member.runBy(withOwnWal).startRefused()).contains("member/snap");
-        }
-    }
-
-    /** Returns the revision of the put. */
-    private static long put(ProcessMember member) {
-        ManagedChannel channel = member.channel();
-        try {
-            PutRequest put =
-                    PutRequest.newBuilder().setKey(ByteString.copyFromUtf8("k")).build();
-            return KVGrpc.newBlockingStub(channel).put(put).getHeader().getRevision();
-        } finally {
-            channel.shutdownNow();
         }
     }
 }

@@ -3,11 +3,9 @@ package io.metastore.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -31,16 +29,10 @@ class ExhaustedBuffersIT {
             try {
                 KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel).withWaitForReady();
                 for (int i = 0; i < 100; i++) {
-                    kv.put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("k" + i))
-                            .setValue(ByteString.copyFrom(new byte[100_000]))
-                            .build());
+                    kv.put(Requests.put("k" + i, new byte[100_000]));
                 }
                 assertThat(get(member, "/readyz").statusCode()).isEqualTo(200);
-                RangeRequest all = RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("k"))
-                        .setRangeEnd(ByteString.copyFromUtf8("l"))
-                        .build();
+                RangeRequest all = Requests.range("k", "l");
                 for (int i = 0; i < 2; i++) {
                     assertThatThrownBy(() -> kv.range(all)).isInstanceOf(StatusRuntimeException.class);
                 }

@@ -3,10 +3,7 @@ package io.metastore.server.process;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.internal.services.grpc.auth.AuthFixture;
@@ -87,10 +84,7 @@ class KnownProcessDifferencesIT {
                 member(Binaries.metastore().withFlags("--memory-budget=256MiB")).start()) {
             var kv = KVGrpc.newBlockingStub(member.channel());
             for (int i = 0; i < 24; i++) {
-                var unused = kv.put(PutRequest.newBuilder()
-                        .setKey(copyFromUtf8("k" + i))
-                        .setValue(ByteString.copyFrom(new byte[1 << 20]))
-                        .build());
+                kv.put(Requests.put("k" + i, new byte[1 << 20]));
             }
             WatchCall watch = WatchCall.open(member.channel());
             watch.create(WatchCreateRequest.newBuilder()
@@ -99,12 +93,8 @@ class KnownProcessDifferencesIT {
                     .setPrevKv(true));
             assertThat(watch.next().getCreated()).isTrue();
 
-            long revision = kv.deleteRange(DeleteRangeRequest.newBuilder()
-                            .setKey(copyFromUtf8("k"))
-                            .setRangeEnd(copyFromUtf8("l"))
-                            .build())
-                    .getHeader()
-                    .getRevision();
+            long revision =
+                    kv.deleteRange(Requests.delete("k", "l")).getHeader().getRevision();
 
             WatchResponse canceled = watch.next();
             assertThat(canceled.getCompactRevision()).isEqualTo(revision + 1);

@@ -10,9 +10,7 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
-import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
 import java.nio.charset.StandardCharsets;
@@ -77,19 +75,15 @@ class LargeDeleteIT {
         TxnRequest.Builder request = TxnRequest.newBuilder();
         for (int i = 0; i < PUTS_PER_TXN; i++) {
             String key = "k/%08d".formatted(txn * PUTS_PER_TXN + i);
-            request.addSuccess(RequestOp.newBuilder()
-                    .setRequestPut(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFrom(key, StandardCharsets.US_ASCII))
-                            .setValue(VALUE)));
+            request.addSuccess(Requests.op(Requests.put(ByteString.copyFrom(key, StandardCharsets.US_ASCII), VALUE)));
         }
         return KVGrpc.newFutureStub(channel).txn(request.build());
     }
 
     private static long delete(ManagedChannel channel) {
-        DeleteRangeRequest all =
-                DeleteRangeRequest.newBuilder().setKey(START).setRangeEnd(END).build();
+        DeleteRangeRequest all = Requests.delete(START, END);
         return KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT)
                 .deleteRange(all)
                 .getDeleted();
     }
@@ -107,7 +101,7 @@ class LargeDeleteIT {
     private static long count(ManagedChannel channel) {
         return KVGrpc.newBlockingStub(channel)
                 .withWaitForReady()
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT)
                 .range(RangeRequest.newBuilder()
                         .setKey(START)
                         .setRangeEnd(END)

@@ -2,11 +2,6 @@ package io.metastore.server.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +16,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LostDataIT {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
-    private static final ByteString KEY = ByteString.copyFromUtf8("k");
 
     /** This member and the next to start would form a quorum that may lack acknowledged writes. */
     @ParameterizedTest
@@ -29,7 +23,7 @@ class LostDataIT {
     void memberWithLostDataJoinsNoQuorumEvenIfItStartsFirst(boolean checks, @TempDir Path directory) throws Exception {
         Program program = Binaries.metastore().withEnvironment("METASTORE_HEAP", "160m");
         try (ProcessCluster cluster = new ProcessCluster(program, directory, 3).start()) {
-            put(cluster.member(0));
+            TestClient.of(cluster.member(0)).put("k");
             cluster.members().forEach(ProcessMember::stop);
             ProcessMember lost = cluster.member(0);
             Files.move(lost.dataDir(), directory.resolve("lost"));
@@ -50,30 +44,7 @@ class LostDataIT {
                     .contains("its data is gone");
             cluster.member(2).start();
             cluster.member(1).awaitReady();
-            assertThat(count(cluster.member(1))).isEqualTo(1);
-        }
-    }
-
-    private static void put(ProcessMember member) {
-        ManagedChannel channel = member.channel();
-        try {
-            KVGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                    .put(PutRequest.newBuilder().setKey(KEY).build());
-        } finally {
-            channel.shutdownNow();
-        }
-    }
-
-    private static long count(ProcessMember member) {
-        ManagedChannel channel = member.channel();
-        try {
-            return KVGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                    .range(RangeRequest.newBuilder().setKey(KEY).build())
-                    .getCount();
-        } finally {
-            channel.shutdownNow();
+            assertThat(TestClient.of(cluster.member(1)).get("k").getCount()).isEqualTo(1);
         }
     }
 }

@@ -3,17 +3,10 @@ package io.metastore.server.process;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.google.protobuf.ByteString;
-import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DefragmentRequest;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
-import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.SnapshotRequest;
 import io.metastore.api.rpc.TxnRequest;
 import java.io.IOException;
@@ -89,12 +82,7 @@ class MaintenanceCostIT {
                     0.1,
                     0.2,
                     1.1,
-                    () -> call(
-                            absent,
-                            kv -> kv.deleteRange(DeleteRangeRequest.newBuilder()
-                                    .setKey(ByteString.copyFromUtf8("/"))
-                                    .setRangeEnd(ByteString.copyFromUtf8("0"))
-                                    .build())));
+                    () -> call(absent, kv -> kv.deleteRange(Requests.delete("/", "0"))));
             measure("compaction and defrag of an empty store", absent, 2.4, 0.8, 0.05, () -> {
                 compact(absent);
                 defragment(absent);
@@ -178,10 +166,7 @@ class MaintenanceCostIT {
                 TxnRequest.Builder txn = TxnRequest.newBuilder();
                 for (int key = first; key < first + KEYS_PER_TXN; key++) {
                     random.nextBytes(value);
-                    txn.addSuccess(RequestOp.newBuilder()
-                            .setRequestPut(PutRequest.newBuilder()
-                                    .setKey(ByteString.copyFromUtf8("/" + key))
-                                    .setValue(ByteString.copyFrom(value))));
+                    txn.addSuccess(Requests.op(Requests.put("/" + key, value)));
                 }
                 var unused = kv.txn(txn.build());
             }
@@ -192,14 +177,8 @@ class MaintenanceCostIT {
     private static void compact(ProcessMember member) {
         call(
                 member,
-                kv -> kv.compact(CompactionRequest.newBuilder()
-                        .setRevision(kv.range(RangeRequest.newBuilder()
-                                        .setKey(ByteString.copyFromUtf8("k"))
-                                        .build())
-                                .getHeader()
-                                .getRevision())
-                        .setPhysical(true)
-                        .build()));
+                kv -> kv.compact(
+                        Requests.compact(kv.range(Requests.get("k")).getHeader().getRevision(), true)));
     }
 
     private static void defragment(ProcessMember member) {
@@ -207,23 +186,10 @@ class MaintenanceCostIT {
     }
 
     private static void call(ProcessMember member, Function<KVGrpc.KVBlockingStub, ?> request) {
-        onChannel(
-                member, channel -> request.apply(KVGrpc.newBlockingStub(channel).withDeadlineAfter(BOUND)));
+        var unused = request.apply(TestClient.of(member).kv().withDeadlineAfter(BOUND));
     }
 
     private static void maintain(ProcessMember member, Function<MaintenanceGrpc.MaintenanceBlockingStub, ?> request) {
-        onChannel(
-                member,
-                channel ->
-                        request.apply(MaintenanceGrpc.newBlockingStub(channel).withDeadlineAfter(BOUND)));
-    }
-
-    private static void onChannel(ProcessMember member, Function<ManagedChannel, ?> request) {
-        ManagedChannel channel = member.channel();
-        try {
-            var unused = request.apply(channel);
-        } finally {
-            channel.shutdownNow();
-        }
+        var unused = request.apply(TestClient.of(member).maintenance().withDeadlineAfter(BOUND));
     }
 }

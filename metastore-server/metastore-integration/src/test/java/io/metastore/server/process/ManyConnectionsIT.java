@@ -3,12 +3,9 @@ package io.metastore.server.process;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.DefragmentRequest;
-import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.PutRequest;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
@@ -16,7 +13,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -39,20 +35,20 @@ class ManyConnectionsIT {
         Program limited = Binaries.metastore().withFileDescriptors(DESCRIPTORS);
         try (ProcessMember member = new ProcessMember(limited, directory.resolve("data")).start()) {
             ManagedChannel before = member.channel();
-            put(before);
+            TestClient.of(before).waitingForReady().within(TIMEOUT).put("k", new byte[10_000]);
 
             fill(member, URI.create(member.clientUrl()).getPort());
             fill(member, member.peerPort());
 
             for (int i = 0; i < 5; i++) {
-                put(before);
+                TestClient.of(before).waitingForReady().within(TIMEOUT).put("k", new byte[10_000]);
                 defragment(before); // writes files
             }
             before.shutdownNow();
 
             close();
             ManagedChannel after = member.channel();
-            put(after);
+            TestClient.of(after).waitingForReady().within(TIMEOUT).put("k", new byte[10_000]);
             after.shutdownNow();
             assertThat(member.isAlive()).isTrue();
         } finally {
@@ -82,19 +78,9 @@ class ManyConnectionsIT {
         sockets.clear();
     }
 
-    private static void put(ManagedChannel channel) {
-        var unused = KVGrpc.newBlockingStub(channel)
-                .withWaitForReady()
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("k"))
-                        .setValue(ByteString.copyFrom(new byte[10_000]))
-                        .build());
-    }
-
     private static void defragment(ManagedChannel channel) {
         var unused = MaintenanceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT)
                 .defragment(DefragmentRequest.getDefaultInstance());
     }
 }

@@ -40,10 +40,7 @@ final class Probe implements AutoCloseable {
     }
 
     private void run() {
-        PutRequest put = PutRequest.newBuilder()
-                .setKey(KEY)
-                .setValue(ByteString.copyFromUtf8(VALUE))
-                .build();
+        PutRequest put = Requests.put(KEY, ByteString.copyFromUtf8(VALUE));
         RangeRequest get = RangeRequest.newBuilder().setKey(KEY).build();
         while (!stopped) {
             call(() -> kv.withDeadlineAfter(5, TimeUnit.SECONDS).put(put));

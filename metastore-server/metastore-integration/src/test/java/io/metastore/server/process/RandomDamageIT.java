@@ -5,14 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseLeasesRequest;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -110,16 +106,13 @@ class RandomDamageIT {
         ManagedChannel channel = member.start().channel();
         try {
             var unusedLease = LeaseGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                    .leaseGrant(LeaseGrantRequest.newBuilder()
-                            .setID(lease)
-                            .setTTL(1_000_000)
-                            .build());
+                    .withDeadlineAfter(TIMEOUT)
+                    .leaseGrant(Requests.grant(lease, 1_000_000));
             for (int i = 0; i < WRITES_PER_START; i++) {
                 byte[] value = new byte[random.nextInt(2_000)];
                 random.nextBytes(value);
                 var unused = KVGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                        .withDeadlineAfter(TIMEOUT)
                         .put(PutRequest.newBuilder()
                                 .setKey(ByteString.copyFromUtf8("k" + random.nextInt(KEYS)))
                                 .setValue(ByteString.copyFrom(value))
@@ -176,15 +169,11 @@ class RandomDamageIT {
 
     /** The newest revision, all keys, the hash of all their versions, and the leases. */
     private static List<Object> contentOf(ManagedChannel channel) {
-        RangeResponse keys = KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .range(RangeRequest.newBuilder().setKey(ALL).setRangeEnd(ALL).build());
-        int hash = MaintenanceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .hashKV(HashKVRequest.getDefaultInstance())
-                .getHash();
+        RangeResponse keys =
+                KVGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT).range(Requests.range(ALL, ALL));
+        int hash = TestClient.of(channel).within(TIMEOUT).hash().getHash();
         var leases = LeaseGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT)
                 .leaseLeases(LeaseLeasesRequest.getDefaultInstance())
                 .getLeasesList();
         return List.of(keys.getHeader().getRevision(), keys.getCount(), keys.getKvsList(), hash, Set.copyOf(leases));

@@ -7,14 +7,10 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.HashKVResponse;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.KeyValue;
-import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
-import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -114,13 +110,6 @@ class RollingRestartIT {
         return ByteString.copyFrom(value);
     }
 
-    private static PutRequest put(int number, long sequence) {
-        return PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key(number)))
-                .setValue(value(sequence))
-                .build();
-    }
-
     private static void fill(ProcessMember member) throws Exception {
         ManagedChannel channel = member.channel();
         try {
@@ -129,7 +118,7 @@ class RollingRestartIT {
             for (int from = 0; from < KEYS; from += PUTS_PER_TXN) {
                 TxnRequest.Builder txn = TxnRequest.newBuilder();
                 for (int i = from; i < Math.min(KEYS, from + PUTS_PER_TXN); i++) {
-                    txn.addSuccess(RequestOp.newBuilder().setRequestPut(put(i, 0)));
+                    txn.addSuccess(Requests.op(Requests.put(key(i), value(0))));
                 }
                 inFlight.add(stub.txn(txn.build()));
                 if (inFlight.size() == TXNS_IN_FLIGHT) {
@@ -145,19 +134,15 @@ class RollingRestartIT {
     }
 
     private static long countKeys(ProcessMember member) {
-        ManagedChannel channel = member.channel();
-        try {
-            return KVGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(5, TimeUnit.SECONDS)
-                    .range(RangeRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8(key(0)))
-                            .setRangeEnd(ByteString.copyFromUtf8(key(KEYS)))
-                            .setCountOnly(true)
-                            .build())
-                    .getCount();
-        } finally {
-            channel.shutdownNow();
-        }
+        return TestClient.of(member)
+                .kv()
+                .withDeadlineAfter(5, TimeUnit.SECONDS)
+                .range(RangeRequest.newBuilder()
+                        .setKey(ByteString.copyFromUtf8(key(0)))
+                        .setRangeEnd(ByteString.copyFromUtf8(key(KEYS)))
+                        .setCountOnly(true)
+                        .build())
+                .getCount();
     }
 
     private static void awaitEqualHashes(ProcessCluster cluster) {
@@ -166,9 +151,7 @@ class RollingRestartIT {
             for (ProcessMember member : cluster.members()) {
                 ManagedChannel channel = member.channel();
                 try {
-                    hashes.add(MaintenanceGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                            .hashKV(HashKVRequest.getDefaultInstance()));
+                    hashes.add(TestClient.of(channel).within(TIMEOUT).hash());
                 } finally {
                     channel.shutdownNow();
                 }
@@ -221,16 +204,13 @@ class RollingRestartIT {
 
         private void write(int key) {
             long next = ++sequence;
-            call(stub -> stub.put(put(key, next)));
+            call(stub -> stub.put(Requests.put(key(key), value(next))));
             written.put(key, next);
         }
 
         private void read(int key) {
             long acknowledged = written.getOrDefault(key, 0L);
-            KeyValue found = call(stub -> stub.range(RangeRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8(key(key)))
-                            .build()))
-                    .getKvs(0);
+            KeyValue found = call(stub -> stub.range(Requests.get(key(key)))).getKvs(0);
             long seen = Long.parseLong(found.getValue().substring(0, 16).toStringUtf8());
             assertThat(seen).as(key(key)).isGreaterThanOrEqualTo(acknowledged);
         }

@@ -6,11 +6,8 @@ import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RequestOp;
-import io.metastore.api.rpc.StatusRequest;
-import io.metastore.api.rpc.StatusResponse;
 import io.metastore.api.rpc.TxnRequest;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,10 +41,10 @@ class SlowFollowerIT {
             ProcessMember leader = cluster.member(0).runBy(program.withFlags("--leader-priority=1"));
             ProcessMember slow = cluster.member(2);
             cluster.start();
-            Eventually.await(TIMEOUT, leader::logTail, () -> {
-                StatusResponse status = status(leader);
-                return status.getLeader() == status.getHeader().getMemberId();
-            });
+            Eventually.await(
+                    TIMEOUT,
+                    leader::logTail,
+                    () -> TestClient.of(leader).within(10).leads());
             ManagedChannel channel = leader.channel();
             try {
                 slow.kill();
@@ -70,8 +67,11 @@ class SlowFollowerIT {
                     growLog(channel);
                 }
 
-                long index = status(leader).getRaftAppliedIndex();
-                Eventually.await(TIMEOUT, slow::logTail, () -> status(slow).getRaftAppliedIndex() >= index);
+                long index = TestClient.of(leader).within(10).status().getRaftAppliedIndex();
+                Eventually.await(
+                        TIMEOUT,
+                        slow::logTail,
+                        () -> TestClient.of(slow).within(10).status().getRaftAppliedIndex() >= index);
                 assertThat(leader.log()).doesNotContain("NOSPACE");
             } finally {
                 channel.shutdownNow();
@@ -88,11 +88,7 @@ class SlowFollowerIT {
     }
 
     private static void put(ManagedChannel channel, String key, byte[] value) {
-        var unused = kv(channel)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .setValue(ByteString.copyFrom(value))
-                        .build());
+        kv(channel).put(Requests.put(key, value));
     }
 
     /** The large comparison is stored in the log, but not in the state. */
@@ -112,16 +108,5 @@ class SlowFollowerIT {
 
     private static KVGrpc.KVBlockingStub kv(ManagedChannel channel) {
         return KVGrpc.newBlockingStub(channel).withWaitForReady().withDeadlineAfter(30, TimeUnit.SECONDS);
-    }
-
-    private static StatusResponse status(ProcessMember member) {
-        ManagedChannel channel = member.channel();
-        try {
-            return MaintenanceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(10, TimeUnit.SECONDS)
-                    .status(StatusRequest.getDefaultInstance());
-        } finally {
-            channel.shutdownNow();
-        }
     }
 }

@@ -134,8 +134,7 @@ class SlowWatcherIT {
             permits.acquire();
             int number = random.nextInt(HEALTHY);
             putsPerKey[number]++;
-            PutRequest put =
-                    PutRequest.newBuilder().setKey(key(number)).setValue(VALUE).build();
+            PutRequest put = Requests.put(key(number), VALUE);
             Futures.addCallback(
                     KVGrpc.newFutureStub(channels.get(number % CHANNELS)).put(put),
                     new FutureCallback<PutResponse>() {
@@ -199,10 +198,8 @@ class SlowWatcherIT {
         void open(ManagedChannel channel, ByteString key, ByteString rangeEnd) {
             WatchGrpc.newStub(channel).withWaitForReady().watch(this);
             stream()
-                    .onNext(WatchRequest.newBuilder()
-                            .setCreateRequest(
-                                    WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd))
-                            .build());
+                    .onNext(Requests.watch(
+                            WatchCreateRequest.newBuilder().setKey(key).setRangeEnd(rangeEnd)));
             Eventually.await(TIMEOUT, () -> "watch is created", this::isCreated);
         }
 

@@ -16,17 +16,11 @@ import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthRoleGetRequest;
 import io.metastore.api.rpc.AuthRoleGrantPermissionRequest;
 import io.metastore.api.rpc.AuthStatusRequest;
-import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.AuthUserListRequest;
-import io.metastore.api.rpc.AuthenticateRequest;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
-import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.LeaseTimeToLiveResponse;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.Permission;
@@ -121,10 +115,7 @@ class SnapshotIT {
         long live = count(member);
         long revision = revision(member);
         withKv(member, kv -> {
-            kv.compact(CompactionRequest.newBuilder()
-                    .setRevision(revision)
-                    .setPhysical(true)
-                    .build());
+            kv.compact(Requests.compact(revision, true));
             return revision;
         });
         assertThat(count(member)).isEqualTo(live);
@@ -287,11 +278,7 @@ class SnapshotIT {
         ManagedChannel channel = member.channel();
         try {
             KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
-            LeaseGrpc.newBlockingStub(channel)
-                    .leaseGrant(LeaseGrantRequest.newBuilder()
-                            .setID(LEASE)
-                            .setTTL(5000)
-                            .build());
+            TestClient.of(channel).grant(LEASE, 5000);
             Random random = new Random(1);
             for (int i = 0; i < 150; i++) {
                 // Together, the values span several bbolt leaf pages.
@@ -308,21 +295,12 @@ class SnapshotIT {
                             .build());
                 }
             }
-            kv.compact(CompactionRequest.newBuilder()
-                    .setRevision(COMPACTED)
-                    .setPhysical(true)
-                    .build());
+            kv.compact(Requests.compact(COMPACTED, true));
             AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(channel);
             for (String name : List.of("root", "reader")) {
                 auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
-                auth.userAdd(AuthUserAddRequest.newBuilder()
-                        .setName(name)
-                        .setPassword("secret")
-                        .build());
-                auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                        .setUser(name)
-                        .setRole(name)
-                        .build());
+                auth.userAdd(Requests.addUser(name, "secret"));
+                auth.userGrantRole(Requests.grantRole(name, name));
             }
             auth.roleGrantPermission(AuthRoleGrantPermissionRequest.newBuilder()
                     .setName("reader")
@@ -343,8 +321,7 @@ class SnapshotIT {
         try {
             Channel asRoot = as("root", channel);
             KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(asRoot);
-            RangeRequest all =
-                    RangeRequest.newBuilder().setKey(ZERO).setRangeEnd(ZERO).build();
+            RangeRequest all = Requests.range(ZERO, ZERO);
             long revision = kv.range(all).getHeader().getRevision();
             List<String> lines = new ArrayList<>(List.of(Long.toString(revision)));
             for (long at = COMPACTED; at <= revision; at++) {
@@ -357,11 +334,8 @@ class SnapshotIT {
             var hash = maintenance.hashKV(HashKVRequest.getDefaultInstance());
             lines.add("hash %d at %d compacted %d"
                     .formatted(hash.getHash(), hash.getHashRevision(), hash.getCompactRevision()));
-            LeaseTimeToLiveResponse lease = LeaseGrpc.newBlockingStub(asRoot)
-                    .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                            .setID(LEASE)
-                            .setKeys(true)
-                            .build());
+            LeaseTimeToLiveResponse lease =
+                    LeaseGrpc.newBlockingStub(asRoot).leaseTimeToLive(Requests.timeToLive(LEASE, true));
             lines.add("lease %d %s"
                     .formatted(
                             lease.getGrantedTTL(),
@@ -380,8 +354,8 @@ class SnapshotIT {
             var status = auth.authStatus(AuthStatusRequest.getDefaultInstance());
             lines.add("auth %s %d".formatted(status.getEnabled(), status.getAuthRevision()));
             lines.add("reader "
-                    + KVGrpc.newBlockingStub(as("reader", channel))
-                            .range(RangeRequest.newBuilder().setKey(text("k1")).build())
+                    + TestClient.of(as("reader", channel))
+                            .get("k1")
                             .getKvsList()
                             .hashCode());
             return lines;
@@ -392,10 +366,7 @@ class SnapshotIT {
 
     private static Channel as(String user, ManagedChannel channel) {
         String token = AuthGrpc.newBlockingStub(channel)
-                .authenticate(AuthenticateRequest.newBuilder()
-                        .setName(user)
-                        .setPassword("secret")
-                        .build())
+                .authenticate(Requests.authenticate(user, "secret"))
                 .getToken();
         Metadata headers = new Metadata();
         headers.put(TOKEN, token);
@@ -407,19 +378,11 @@ class SnapshotIT {
     }
 
     private static void put(ProcessMember member, String key) {
-        withKv(
-                member,
-                kv -> kv.put(PutRequest.newBuilder().setKey(text(key)).build())
-                        .getHeader()
-                        .getRevision());
+        withKv(member, kv -> kv.put(Requests.put(key)).getHeader().getRevision());
     }
 
     private static long revision(ProcessMember member) {
-        return withKv(
-                member,
-                kv -> kv.range(RangeRequest.newBuilder().setKey(text("k")).build())
-                        .getHeader()
-                        .getRevision());
+        return withKv(member, kv -> kv.range(Requests.get("k")).getHeader().getRevision());
     }
 
     private static long count(ProcessMember member) {

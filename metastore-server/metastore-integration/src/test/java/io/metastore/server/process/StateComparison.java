@@ -3,13 +3,10 @@ package io.metastore.server.process;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.Event;
-import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.HashKVResponse;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.LeaseGrpc;
-import io.metastore.api.rpc.LeaseTimeToLiveRequest;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.server.process.history.EventLog;
@@ -21,7 +18,6 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 
 /** Compares an idle member's keys, hash of all revisions and lease attachments with a complete history. */
 public final class StateComparison {
@@ -58,7 +54,7 @@ public final class StateComparison {
     private void compareKeys() {
         RangeResponse all = KVGrpc.newBlockingStub(channel)
                 .withWaitForReady()
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT)
                 .range(RangeRequest.newBuilder()
                         .setKey(ZERO)
                         .setRangeEnd(ZERO)
@@ -86,9 +82,7 @@ public final class StateComparison {
     }
 
     private void compareHash() {
-        HashKVResponse hash = MaintenanceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .hashKV(HashKVRequest.getDefaultInstance());
+        HashKVResponse hash = TestClient.of(channel).within(TIMEOUT).hash();
         compactRevision = hash.getCompactRevision();
         int expected = ModelHash.of(log, compactRevision);
         if (hash.getHash() != expected) {
@@ -103,11 +97,8 @@ public final class StateComparison {
 
     private void compareLease(long id) {
         List<ByteString> attached = LeaseGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                        .setID(id)
-                        .setKeys(true)
-                        .build())
+                .withDeadlineAfter(TIMEOUT)
+                .leaseTimeToLive(Requests.timeToLive(id, true))
                 .getKeysList()
                 .stream()
                 .sorted(ByteString.unsignedLexicographicalComparator())

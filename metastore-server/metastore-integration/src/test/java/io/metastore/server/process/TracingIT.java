@@ -3,15 +3,12 @@ package io.metastore.server.process;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.TlsServerCredentials;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ServerCalls;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.internal.net.tls.TestCa;
 import io.metastore.server.internal.services.grpc.wire.RawBytes;
 import io.netty.channel.EventLoopGroup;
@@ -208,10 +205,6 @@ class TracingIT {
     }
 
     private static void put(ProcessMember member, String key) {
-        KVGrpc.newBlockingStub(member.channel())
-                .withWaitForReady()
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build());
+        TestClient.of(member.channel()).waitingForReady().put(key);
     }
 }

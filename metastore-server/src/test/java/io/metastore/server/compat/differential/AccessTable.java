@@ -14,15 +14,14 @@ import io.metastore.api.rpc.AuthStatusRequest;
 import io.metastore.api.rpc.AuthStatusResponse;
 import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserGrantRoleRequest;
-import io.metastore.api.rpc.AuthenticateRequest;
 import io.metastore.api.rpc.ClusterGrpc;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.Permission;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.config.value.AuthConfig;
 import io.metastore.server.internal.base.auth.TokenOptions;
+import io.metastore.server.process.Requests;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -101,18 +100,8 @@ final class AccessTable {
         for (Rpc call : EveryMethod.harmless(Keys.utf8("k"))) {
             line(call.toString(), caller -> word(as(caller, call)));
         }
-        Rpc login = Rpc.of(
-                AuthGrpc.getAuthenticateMethod(),
-                AuthenticateRequest.newBuilder()
-                        .setName("no-role")
-                        .setPassword("p")
-                        .build());
-        Rpc addLearner = Rpc.of(
-                ClusterGrpc.getMemberAddMethod(),
-                MemberAddRequest.newBuilder()
-                        .addPeerURLs("http://127.0.0.1:1")
-                        .setIsLearner(true)
-                        .build());
+        Rpc login = Rpc.of(AuthGrpc.getAuthenticateMethod(), Requests.authenticate("no-role", "p"));
+        Rpc addLearner = Rpc.of(ClusterGrpc.getMemberAddMethod(), Requests.addMember("http://127.0.0.1:1", true));
         Rpc disable = Rpc.of(AuthGrpc.getAuthDisableMethod(), AuthDisableRequest.getDefaultInstance());
         for (Rpc call : List.of(login, addLearner, disable)) {
             line(call.toString(), caller -> word(as(caller, call)));

@@ -13,11 +13,11 @@ import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserChangePasswordRequest;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
 import io.metastore.api.rpc.AuthUserGetRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.AuthUserListRequest;
 import io.metastore.api.rpc.AuthUserRevokeRoleRequest;
 import io.metastore.api.rpc.Permission;
 import io.metastore.api.rpc.UserAddOptions;
+import io.metastore.server.process.Requests;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -103,14 +103,7 @@ final class AuthGenerator {
                         AuthUserDeleteRequest.newBuilder()
                                 .setName(random.nextInt(3) == 0 ? user : "nobody")
                                 .build());
-            case 4, 5 ->
-                users.call(
-                        caller,
-                        AuthGrpc.getUserGrantRoleMethod(),
-                        AuthUserGrantRoleRequest.newBuilder()
-                                .setUser(user)
-                                .setRole(role)
-                                .build());
+            case 4, 5 -> users.call(caller, AuthGrpc.getUserGrantRoleMethod(), Requests.grantRole(user, role));
             case 6 ->
                 users.call(
                         caller,

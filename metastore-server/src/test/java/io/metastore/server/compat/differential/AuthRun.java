@@ -8,10 +8,9 @@ import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserChangePasswordRequest;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
-import io.metastore.api.rpc.AuthenticateRequest;
 import io.metastore.api.rpc.AuthenticateResponse;
 import io.metastore.api.rpc.WatchCreateRequest;
+import io.metastore.server.process.Requests;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -105,12 +104,7 @@ final class AuthRun {
     }
 
     void authenticate(String user, String password) {
-        RpcResult result = run.call(Rpc.of(
-                AuthGrpc.getAuthenticateMethod(),
-                AuthenticateRequest.newBuilder()
-                        .setName(user)
-                        .setPassword(password)
-                        .build()));
+        RpcResult result = run.call(Rpc.of(AuthGrpc.getAuthenticateMethod(), Requests.authenticate(user, password)));
         if (result.isOk()) {
             List<RpcResult> both = run.latest();
             tokens.put(
@@ -133,18 +127,11 @@ final class AuthRun {
 
     /** Creates the root user and enables auth. */
     void enableWithRoot() {
-        AuthUserAddRequest root =
-                AuthUserAddRequest.newBuilder().setName("root").setPassword("p").build();
+        AuthUserAddRequest root = Requests.addUser("root", "p");
         if (call(NOBODY, AuthGrpc.getUserAddMethod(), root).isOk()) {
             remember("root", "p");
         }
-        call(
-                NOBODY,
-                AuthGrpc.getUserGrantRoleMethod(),
-                AuthUserGrantRoleRequest.newBuilder()
-                        .setUser("root")
-                        .setRole("root")
-                        .build());
+        call(NOBODY, AuthGrpc.getUserGrantRoleMethod(), Requests.grantRole("root", "root"));
         call(NOBODY, AuthGrpc.getAuthEnableMethod(), AuthEnableRequest.getDefaultInstance());
         authenticate("root");
     }

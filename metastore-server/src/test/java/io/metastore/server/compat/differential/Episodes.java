@@ -4,10 +4,8 @@ import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.AlarmMember;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmResponse;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
@@ -20,6 +18,7 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import java.time.Duration;
 
 /** Steps that consist of several calls. No other request runs in between, so they can wait for timers. */
@@ -53,12 +52,7 @@ final class Episodes {
         long[] ttls = {3, 0, -5, 1, Long.MIN_VALUE};
         long granted = System.nanoTime();
         for (int i = 0; i < ttls.length; i++) {
-            run.call(Rpc.of(
-                    LeaseGrpc.getLeaseGrantMethod(),
-                    LeaseGrantRequest.newBuilder()
-                            .setID(EXPIRING_LEASE + i)
-                            .setTTL(ttls[i])
-                            .build()));
+            run.call(Rpc.of(LeaseGrpc.getLeaseGrantMethod(), Requests.grant(EXPIRING_LEASE + i, ttls[i])));
         }
         for (String key : new String[] {"k3", "p/07", "mortal", "k1"}) {
             run.call(Rpc.of(
@@ -72,12 +66,7 @@ final class Episodes {
                 LeaseGrpc.getLeaseKeepAliveMethod(),
                 LeaseKeepAliveRequest.newBuilder().setID(EXPIRING_LEASE).build()));
         run.call(timeToLive(EXPIRING_LEASE));
-        run.call(Rpc.of(
-                LeaseGrpc.getLeaseTimeToLiveMethod(),
-                LeaseTimeToLiveRequest.newBuilder()
-                        .setID(EXPIRING_LEASE)
-                        .setKeys(true)
-                        .build()));
+        run.call(Rpc.of(LeaseGrpc.getLeaseTimeToLiveMethod(), Requests.timeToLive(EXPIRING_LEASE, true)));
         for (int i = 0; i < ttls.length; i++) {
             run.state().forgetLease(EXPIRING_LEASE + i);
             awaitExpiry(run.first(), EXPIRING_LEASE + i, granted, Math.max(2, ttls[i]));
@@ -128,10 +117,7 @@ final class Episodes {
         for (int i = 0; i < LARGE_VALUES; i++) {
             run.call(Rpc.of(
                     KVGrpc.getPutMethod(),
-                    PutRequest.newBuilder()
-                            .setKey(Keys.utf8("f/" + i))
-                            .setValue(ByteString.copyFrom(new byte[LARGE_VALUE_BYTES]))
-                            .build()));
+                    Requests.put(Keys.utf8("f/" + i), ByteString.copyFrom(new byte[LARGE_VALUE_BYTES]))));
         }
         StreamPair stream = new StreamPair(run.first(), run.second(), false);
         run.mix().streams().add(stream);
@@ -148,22 +134,13 @@ final class Episodes {
         }
         run.mix().streams().remove(stream);
         stream.close(run.fence());
-        run.call(Rpc.of(
-                KVGrpc.getDeleteRangeMethod(),
-                DeleteRangeRequest.newBuilder()
-                        .setKey(Keys.utf8("f/"))
-                        .setRangeEnd(Keys.utf8("f0"))
-                        .build()));
+        run.call(Rpc.of(KVGrpc.getDeleteRangeMethod(), Requests.delete(Keys.utf8("f/"), Keys.utf8("f0"))));
     }
 
     /** The servers choose different IDs, so each ID is checked separately: it must be positive, new and usable. */
     private void serverChosenLease() {
         for (Side side : new Side[] {run.first(), run.second()}) {
-            RpcResult granted = on(
-                    side,
-                    Rpc.of(
-                            LeaseGrpc.getLeaseGrantMethod(),
-                            LeaseGrantRequest.newBuilder().setTTL(600).build()));
+            RpcResult granted = on(side, Rpc.of(LeaseGrpc.getLeaseGrantMethod(), Requests.grant(0, 600)));
             long id = granted.message(LeaseGrantResponse.class).getID();
             if (id <= 0 || run.state().leases().contains(id)) {
                 throw new Difference("%s chose lease id %d".formatted(side.name(), id));
@@ -195,11 +172,7 @@ final class Episodes {
         for (AlarmMember alarm : alarms.message(AlarmResponse.class).getAlarmsList()) {
             run.call(Rpc.of(
                     MaintenanceGrpc.getAlarmMethod(),
-                    AlarmRequest.newBuilder()
-                            .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                            .setMemberID(alarm.getMemberID())
-                            .setAlarm(alarm.getAlarm())
-                            .build()));
+                    Requests.alarm(AlarmRequest.AlarmAction.DEACTIVATE, alarm.getAlarm(), alarm.getMemberID())));
         }
         run.state().alarmsCleared();
     }
@@ -214,11 +187,6 @@ final class Episodes {
         run.second().restart(forcibly);
         run.state().restarted(Duration.ofNanos(System.nanoTime() - startNanos));
         run.call(Rpc.of(MaintenanceGrpc.getHashKVMethod(), HashKVRequest.getDefaultInstance()));
-        run.call(Rpc.of(
-                KVGrpc.getRangeMethod(),
-                RangeRequest.newBuilder()
-                        .setKey(Keys.ZERO)
-                        .setRangeEnd(Keys.ZERO)
-                        .build()));
+        run.call(Rpc.of(KVGrpc.getRangeMethod(), Requests.range(Keys.ZERO, Keys.ZERO)));
     }
 }

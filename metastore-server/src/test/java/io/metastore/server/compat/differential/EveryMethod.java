@@ -18,7 +18,6 @@ import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserChangePasswordRequest;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
 import io.metastore.api.rpc.AuthUserGetRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.AuthUserListRequest;
 import io.metastore.api.rpc.AuthUserRevokeRoleRequest;
 import io.metastore.api.rpc.CampaignRequest;
@@ -34,7 +33,6 @@ import io.metastore.api.rpc.HashRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaderKey;
 import io.metastore.api.rpc.LeaderRequest;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseLeasesRequest;
@@ -59,6 +57,7 @@ import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.UnlockRequest;
 import io.metastore.api.rpc.WatchGrpc;
+import io.metastore.server.process.Requests;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -122,18 +121,11 @@ final class EveryMethod {
                                         .setRequestPut(PutRequest.newBuilder().setKey(key)))
                                 .build()),
                 Rpc.of(KVGrpc.getCompactMethod(), CompactionRequest.getDefaultInstance()),
-                Rpc.of(
-                        LeaseGrpc.getLeaseGrantMethod(),
-                        LeaseGrantRequest.newBuilder().setID(7).setTTL(1000).build()),
+                Rpc.of(LeaseGrpc.getLeaseGrantMethod(), Requests.grant(7, 1000)),
                 Rpc.of(
                         LeaseGrpc.getLeaseKeepAliveMethod(),
                         LeaseKeepAliveRequest.newBuilder().setID(8).build()),
-                Rpc.of(
-                        LeaseGrpc.getLeaseTimeToLiveMethod(),
-                        LeaseTimeToLiveRequest.newBuilder()
-                                .setID(8)
-                                .setKeys(true)
-                                .build()),
+                Rpc.of(LeaseGrpc.getLeaseTimeToLiveMethod(), Requests.timeToLive(8, true)),
                 Rpc.of(
                         LeaseGrpc.getLeaseTimeToLiveMethod(),
                         LeaseTimeToLiveRequest.newBuilder().setID(8).build()),
@@ -149,10 +141,7 @@ final class EveryMethod {
                 Rpc.of(MaintenanceGrpc.getAlarmMethod(), AlarmRequest.getDefaultInstance()),
                 Rpc.of(
                         MaintenanceGrpc.getAlarmMethod(),
-                        AlarmRequest.newBuilder()
-                                .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                                .setAlarm(AlarmType.NOSPACE)
-                                .build()),
+                        Requests.alarm(AlarmRequest.AlarmAction.DEACTIVATE, AlarmType.NOSPACE, 0)),
                 Rpc.of(MaintenanceGrpc.getDefragmentMethod(), DefragmentRequest.getDefaultInstance()),
                 Rpc.of(MaintenanceGrpc.getHashMethod(), HashRequest.getDefaultInstance()),
                 Rpc.of(MaintenanceGrpc.getHashKVMethod(), HashKVRequest.getDefaultInstance()),
@@ -169,12 +158,7 @@ final class EveryMethod {
                 Rpc.of(
                         AuthGrpc.getUserAddMethod(),
                         AuthUserAddRequest.newBuilder().setName("plain").build()),
-                Rpc.of(
-                        AuthGrpc.getUserAddMethod(),
-                        AuthUserAddRequest.newBuilder()
-                                .setName("new")
-                                .setPassword("x".repeat(73))
-                                .build()),
+                Rpc.of(AuthGrpc.getUserAddMethod(), Requests.addUser("new", "x".repeat(73))),
                 Rpc.of(
                         AuthGrpc.getUserDeleteMethod(),
                         AuthUserDeleteRequest.newBuilder().setName("root").build()),
@@ -183,12 +167,7 @@ final class EveryMethod {
                         AuthUserChangePasswordRequest.newBuilder()
                                 .setName("nobody")
                                 .build()),
-                Rpc.of(
-                        AuthGrpc.getUserGrantRoleMethod(),
-                        AuthUserGrantRoleRequest.newBuilder()
-                                .setUser("plain")
-                                .setRole("none")
-                                .build()),
+                Rpc.of(AuthGrpc.getUserGrantRoleMethod(), Requests.grantRole("plain", "none")),
                 Rpc.of(
                         AuthGrpc.getUserRevokeRoleMethod(),
                         AuthUserRevokeRoleRequest.newBuilder()
@@ -227,19 +206,11 @@ final class EveryMethod {
 
     /** Returns the calls that operate on a key range. */
     static List<Rpc> ofRange(Keys.Range range) {
-        RangeRequest get = RangeRequest.newBuilder()
-                .setKey(range.key())
-                .setRangeEnd(range.end())
-                .build();
+        RangeRequest get = Requests.range(range.key(), range.end());
         return List.of(
                 Rpc.of(KVGrpc.getRangeMethod(), get),
                 Rpc.of(KVGrpc.getRangeStreamMethod(), get),
-                Rpc.of(
-                        KVGrpc.getDeleteRangeMethod(),
-                        DeleteRangeRequest.newBuilder()
-                                .setKey(range.key())
-                                .setRangeEnd(range.end())
-                                .build()),
+                Rpc.of(KVGrpc.getDeleteRangeMethod(), Requests.delete(range.key(), range.end())),
                 Rpc.of(
                         KVGrpc.getTxnMethod(),
                         TxnRequest.newBuilder()
@@ -262,11 +233,7 @@ final class EveryMethod {
                 Rpc.of(
                         MaintenanceGrpc.getAlarmMethod(),
                         AlarmRequest.newBuilder().setActionValue(9).build()),
-                Rpc.of(
-                        ClusterGrpc.getMemberAddMethod(),
-                        MemberAddRequest.newBuilder()
-                                .addPeerURLs("http://127.0.0.1:1")
-                                .build()),
+                Rpc.of(ClusterGrpc.getMemberAddMethod(), Requests.addMember("http://127.0.0.1:1", false)),
                 Rpc.of(ClusterGrpc.getMemberAddMethod(), MemberAddRequest.getDefaultInstance()),
                 Rpc.of(ClusterGrpc.getMemberRemoveMethod(), MemberRemoveRequest.getDefaultInstance()),
                 Rpc.of(ClusterGrpc.getMemberUpdateMethod(), MemberUpdateRequest.getDefaultInstance()),

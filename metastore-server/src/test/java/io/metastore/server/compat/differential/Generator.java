@@ -8,8 +8,8 @@ import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseLeasesRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
-import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
+import io.metastore.server.process.Requests;
 import java.util.Random;
 
 /** Chooses the next step. The same seed and responses produce the same steps. */
@@ -118,11 +118,7 @@ final class Generator {
         }
         if (choice < 90) {
             return Rpc.of(
-                    LeaseGrpc.getLeaseTimeToLiveMethod(),
-                    LeaseTimeToLiveRequest.newBuilder()
-                            .setID(kv.lease(state))
-                            .setKeys(random.nextBoolean())
-                            .build());
+                    LeaseGrpc.getLeaseTimeToLiveMethod(), Requests.timeToLive(kv.lease(state), random.nextBoolean()));
         }
         return Rpc.of(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance());
     }
@@ -136,7 +132,7 @@ final class Generator {
             case 2 -> Long.MAX_VALUE;
             default -> 20_000 + random.nextInt(1_000_000);
         };
-        return LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build();
+        return Requests.grant(id, ttl);
     }
 
     private Step raiseAlarm() {

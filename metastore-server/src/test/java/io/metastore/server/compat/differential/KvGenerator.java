@@ -6,6 +6,7 @@ import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.server.process.Requests;
 import java.util.List;
 import java.util.Random;
 
@@ -116,10 +117,7 @@ final class KvGenerator {
         while (state.mayHoldReplacedKeys(revision)) {
             revision--;
         }
-        return CompactionRequest.newBuilder()
-                .setRevision(revision)
-                .setPhysical(random.nextBoolean())
-                .build();
+        return Requests.compact(revision, random.nextBoolean());
     }
 
     /** Returns a request just above the Raft request size limit, or above the transport's limit. */
@@ -139,13 +137,7 @@ final class KvGenerator {
                 Rpc.of(
                         KVGrpc.getDeleteRangeMethod(),
                         DeleteRangeRequest.newBuilder().setKey(large).build());
-            default ->
-                Rpc.of(
-                        KVGrpc.getPutMethod(),
-                        PutRequest.newBuilder()
-                                .setKey(Keys.utf8("large"))
-                                .setValue(large)
-                                .build());
+            default -> Rpc.of(KVGrpc.getPutMethod(), Requests.put(Keys.utf8("large"), large));
         };
     }
 

@@ -12,13 +12,12 @@ import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseLeasesRequest;
 import io.metastore.api.rpc.LeaseLeasesResponse;
 import io.metastore.api.rpc.LeaseStatus;
-import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.LeaseTimeToLiveResponse;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -93,7 +92,7 @@ final class LockStep {
             }
             mix.barrier(fence());
             call(Rpc.of(MaintenanceGrpc.getHashKVMethod(), HashKVRequest.getDefaultInstance()));
-            call(Rpc.of(KVGrpc.getRangeMethod(), everything()));
+            call(Rpc.of(KVGrpc.getRangeMethod(), Requests.range(Keys.ZERO, Keys.ZERO)));
         });
     }
 
@@ -186,10 +185,7 @@ final class LockStep {
     private Set<Long> leasesWithoutKeys(LeaseLeasesResponse listed, UnaryOperator<Rpc> asUser) {
         Set<Long> ids = new HashSet<>();
         for (LeaseStatus lease : listed.getLeasesList()) {
-            var request = LeaseTimeToLiveRequest.newBuilder()
-                    .setID(lease.getID())
-                    .setKeys(true)
-                    .build();
+            var request = Requests.timeToLive(lease.getID(), true);
             RpcResult result = asUser.apply(Rpc.of(LeaseGrpc.getLeaseTimeToLiveMethod(), request))
                     .on(first.channel())
                     .join();
@@ -211,10 +207,7 @@ final class LockStep {
     long fence() {
         boolean done;
         do {
-            PutRequest put = PutRequest.newBuilder()
-                    .setKey(Keys.utf8("zz/fence"))
-                    .setValue(Keys.utf8(Integer.toString(steps)))
-                    .build();
+            PutRequest put = Requests.put(Keys.utf8("zz/fence"), Keys.utf8(Integer.toString(steps)));
             // The put is rejected during an alarm, but then there are no new revisions either.
             done = !call(Rpc.of(KVGrpc.getPutMethod(), put)).isOk() || state.revision() >= mix.latestStart();
         } while (!done);
@@ -348,12 +341,5 @@ final class LockStep {
                 %s
                 %s logged last:
                 %s""".formatted(seed, steps, found, seed, recentSteps(), second.name(), second.logTail());
-    }
-
-    private static RangeRequest everything() {
-        return RangeRequest.newBuilder()
-                .setKey(Keys.ZERO)
-                .setRangeEnd(Keys.ZERO)
-                .build();
     }
 }

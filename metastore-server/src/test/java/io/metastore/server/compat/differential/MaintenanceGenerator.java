@@ -10,13 +10,12 @@ import io.metastore.api.rpc.DowngradeRequest;
 import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.HashRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.api.rpc.MemberPromoteRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
-import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.api.rpc.MoveLeaderRequest;
 import io.metastore.api.rpc.StatusRequest;
+import io.metastore.server.process.Requests;
 import java.util.Random;
 
 /** Generates random Cluster and Maintenance requests. */
@@ -75,10 +74,7 @@ final class MaintenanceGenerator {
     private Rpc member() {
         long unknownMemberId = 1 + random.nextInt(9);
         return switch (random.nextInt(5)) {
-            case 0 ->
-                Rpc.of(
-                        ClusterGrpc.getMemberAddMethod(),
-                        MemberAddRequest.newBuilder().addPeerURLs("none").build());
+            case 0 -> Rpc.of(ClusterGrpc.getMemberAddMethod(), Requests.addMember("none", false));
             case 1 ->
                 Rpc.of(
                         ClusterGrpc.getMemberRemoveMethod(),
@@ -90,10 +86,7 @@ final class MaintenanceGenerator {
             case 3 ->
                 Rpc.of(
                         ClusterGrpc.getMemberUpdateMethod(),
-                        MemberUpdateRequest.newBuilder()
-                                .setID(unknownMemberId)
-                                .addPeerURLs("http://127.0.0.1:1")
-                                .build());
+                        Requests.updateMember(unknownMemberId, "http://127.0.0.1:1"));
             default ->
                 Rpc.of(
                         MaintenanceGrpc.getMoveLeaderMethod(),

@@ -1,18 +1,16 @@
 package io.metastore.server.compat.differential;
 
 import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.StatusResponse;
 import io.metastore.server.compat.StorageVersions;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.TestClient;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** One of the two servers under comparison: its process and its channel. */
@@ -101,10 +99,8 @@ final class Side implements AutoCloseable {
     }
 
     private Identity identify() {
-        StatusResponse status = MaintenanceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(30, TimeUnit.SECONDS)
-                .withWaitForReady()
-                .status(StatusRequest.getDefaultInstance());
+        StatusResponse status =
+                TestClient.of(channel).within(30).waitingForReady().status();
         Identity found = new Identity(
                 status.getHeader().getClusterId(),
                 status.getHeader().getMemberId(),

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
+import io.metastore.server.process.Requests;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -220,10 +221,7 @@ final class TxnGenerator {
     }
 
     private RequestOp put(ByteString key) {
-        return RequestOp.newBuilder()
-                .setRequestPut(
-                        io.metastore.api.rpc.PutRequest.newBuilder().setKey(key).setValue(keys.value()))
-                .build();
+        return Requests.op(Requests.put(key, keys.value()));
     }
 
     private long near(long revision) {

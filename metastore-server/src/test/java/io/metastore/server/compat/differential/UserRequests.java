@@ -4,17 +4,16 @@ import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseLeasesRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
-import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
+import io.metastore.server.process.Requests;
 import java.util.Random;
 
 /** Generates random requests on a few keys and leases, whose permissions are constantly granted and revoked. */
@@ -35,24 +34,12 @@ final class UserRequests {
             case 8 -> Rpc.of(KVGrpc.getRangeStreamMethod(), get());
             case 9, 10 -> Rpc.of(KVGrpc.getDeleteRangeMethod(), delete());
             case 11, 12, 13, 14 -> Rpc.of(KVGrpc.getTxnMethod(), txn(2));
-            case 15 ->
-                Rpc.of(
-                        LeaseGrpc.getLeaseGrantMethod(),
-                        LeaseGrantRequest.newBuilder()
-                                .setID(lease)
-                                .setTTL(100_000)
-                                .build());
+            case 15 -> Rpc.of(LeaseGrpc.getLeaseGrantMethod(), Requests.grant(lease, 100_000));
             case 16 ->
                 Rpc.of(
                         LeaseGrpc.getLeaseRevokeMethod(),
                         LeaseRevokeRequest.newBuilder().setID(lease).build());
-            case 17 ->
-                Rpc.of(
-                        LeaseGrpc.getLeaseTimeToLiveMethod(),
-                        LeaseTimeToLiveRequest.newBuilder()
-                                .setID(lease)
-                                .setKeys(random.nextBoolean())
-                                .build());
+            case 17 -> Rpc.of(LeaseGrpc.getLeaseTimeToLiveMethod(), Requests.timeToLive(lease, random.nextBoolean()));
             case 18 ->
                 Rpc.of(
                         LeaseGrpc.getLeaseKeepAliveMethod(),

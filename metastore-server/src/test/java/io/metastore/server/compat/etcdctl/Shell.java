@@ -1,13 +1,11 @@
 package io.metastore.server.compat.etcdctl;
 
-import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.TestClient;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -35,11 +33,8 @@ final class Shell {
     Shell(Path binary, ProcessMember member, Path directory) {
         this.etcdctl = new Etcdctl(binary, member.endpoint(), directory);
         var channel = member.channel();
-        var header = MaintenanceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(30, TimeUnit.SECONDS)
-                .withWaitForReady()
-                .status(StatusRequest.getDefaultInstance())
-                .getHeader();
+        var header =
+                TestClient.of(channel).within(30).waitingForReady().status().getHeader();
         channel.shutdownNow();
         own.put(member.clientUrl(), "<client-url>");
         own.put(member.peerUrl(), "<peer-url>");

@@ -10,6 +10,7 @@ import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -214,8 +215,7 @@ class CopiesTest extends VolumeScenario {
         a.kill();
         a.peerUrl = new Node("a").peerUrl;
         a.launch("new").put("elsewhere");
-        MemberAddRequest add =
-                MemberAddRequest.newBuilder().addPeerURLs(b.peerUrl).build();
+        MemberAddRequest add = Requests.addMember(b.peerUrl, false);
 
         assertThatThrownBy(() -> a.voter().cluster().memberAdd(add)).hasMessageContaining("member update");
 
@@ -231,8 +231,7 @@ class CopiesTest extends VolumeScenario {
         String alias = "http://localhost:" + URI.create(a.peerUrl).getPort();
         a.launch("new", Map.of(Flag.INITIAL_ADVERTISE_PEER_URLS, alias));
 
-        MemberAddRequest add =
-                MemberAddRequest.newBuilder().addPeerURLs(b.peerUrl).build();
+        MemberAddRequest add = Requests.addMember(b.peerUrl, false);
 
         assertThat(a.voter().cluster().memberAdd(add).getMembersCount()).isEqualTo(2);
     }
@@ -256,12 +255,7 @@ class CopiesTest extends VolumeScenario {
     void onlyVoterMovesAndReachesItsLearnerOnlyAfterItsUpdate() throws Exception {
         initial = List.of(a);
         startAll("new");
-        var unused = a.voter()
-                .cluster()
-                .memberAdd(MemberAddRequest.newBuilder()
-                        .addPeerURLs(b.peerUrl)
-                        .setIsLearner(true)
-                        .build());
+        a.voter().cluster().memberAdd(Requests.addMember(b.peerUrl, true));
         initial = List.of(a, b);
         b.launch("existing").started.get(60, TimeUnit.SECONDS);
         awaitStored(a, b.peerUrl);
@@ -300,8 +294,7 @@ class CopiesTest extends VolumeScenario {
     }
 
     private void update(long id, String url) throws Exception {
-        MemberUpdateRequest request =
-                MemberUpdateRequest.newBuilder().setID(id).addPeerURLs(url).build();
+        MemberUpdateRequest request = Requests.updateMember(id, url);
         Eventually.answer(LocalCluster.BOUND, () -> a.voter().cluster().memberUpdate(request));
     }
 }

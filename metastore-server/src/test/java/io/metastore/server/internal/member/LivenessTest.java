@@ -3,16 +3,15 @@ package io.metastore.server.internal.member;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.StatusRuntimeException;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberPromoteRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
-import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -104,10 +103,7 @@ class LivenessTest {
         cluster.restart(names);
         for (LocalMember member : cluster.members()) {
             String url = cluster.newPeerUrl(member.name());
-            var request = MemberUpdateRequest.newBuilder()
-                    .setID(member.id())
-                    .addPeerURLs(url)
-                    .build();
+            var request = Requests.updateMember(member.id(), url);
             onLeader(leader -> leader.cluster().memberUpdate(request));
             Path dataDir = directory.resolve(member.name().equals("m1") ? "m2" : "m1");
             Identity reader = new Identity(member.status().getHeader().getClusterId(), 0);
@@ -188,10 +184,7 @@ class LivenessTest {
 
     private void addLearner(String name) throws Exception {
         history.add("add " + name);
-        var request = MemberAddRequest.newBuilder()
-                .addPeerURLs(cluster.newPeerUrl(name))
-                .setIsLearner(true)
-                .build();
+        var request = Requests.addMember(cluster.newPeerUrl(name), true);
         change(leader -> leader.cluster().memberAdd(request), "Peer URLs already exists");
         ids.put(name, cluster.join(name).id());
     }

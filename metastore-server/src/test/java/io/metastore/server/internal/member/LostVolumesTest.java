@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.api.peer.MembersRequest;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.base.data.DataDirectory;
@@ -12,6 +11,7 @@ import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
+import io.metastore.server.process.Requests;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -245,12 +245,7 @@ class LostVolumesTest extends VolumeScenario {
     @Test
     void replacementBesideADeadLearnerIsReadyOnlyAsAVoter() throws Exception {
         startAll("auto");
-        var unused = a.voter()
-                .cluster()
-                .memberAdd(MemberAddRequest.newBuilder()
-                        .addPeerURLs(new Node("d").peerUrl)
-                        .setIsLearner(true)
-                        .build());
+        a.voter().cluster().memberAdd(Requests.addMember(new Node("d").peerUrl, true));
 
         c.wipe().launch("auto");
         Eventually.await(
@@ -321,9 +316,7 @@ class LostVolumesTest extends VolumeScenario {
         assertThat(a.refusalOf(b.name, b.peerUrl)).contains("must use --initial-cluster-state=auto too");
 
         b.launch("auto");
-        var unused = a.voter()
-                .cluster()
-                .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(b.peerUrl).build());
+        a.voter().cluster().memberAdd(Requests.addMember(b.peerUrl, false));
         assertThat(b.has("old")).isTrue();
     }
 }

@@ -3,8 +3,8 @@ package io.metastore.server.internal.member;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.server.config.Flag;
+import io.metastore.server.process.Requests;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -26,12 +26,7 @@ class MembershipChecksTest extends VolumeScenario {
         c.peerUrl = new Node("c").peerUrl;
 
         assertThat(c.launch("new", UNCHECKED).has("meanwhile")).isTrue();
-        var unused = c.voter()
-                .cluster()
-                .memberUpdate(MemberUpdateRequest.newBuilder()
-                        .setID(id)
-                        .addPeerURLs(c.peerUrl)
-                        .build());
+        c.voter().cluster().memberUpdate(Requests.updateMember(id, c.peerUrl));
 
         c.kill();
         c.launch("new").put("with the checks");

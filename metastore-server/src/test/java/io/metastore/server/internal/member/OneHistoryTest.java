@@ -22,6 +22,7 @@ import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Command;
@@ -172,11 +173,8 @@ class OneHistoryTest extends VolumeScenario {
         LocalMember kept = b.voter();
         // A comparison that began before the stop can raise the alarm once more.
         Eventually.answer(LocalCluster.BOUND, () -> {
-            var unused = MaintenanceGrpc.newBlockingStub(kept.channel())
-                    .alarm(AlarmRequest.newBuilder()
-                            .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                            .setAlarm(AlarmType.CORRUPT)
-                            .build());
+            MaintenanceGrpc.newBlockingStub(kept.channel())
+                    .alarm(Requests.alarm(AlarmRequest.AlarmAction.DEACTIVATE, AlarmType.CORRUPT, 0));
             kept.put("chosen");
             return true;
         });

@@ -7,11 +7,8 @@ import io.grpc.MethodDescriptor;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthRoleGrantPermissionRequest;
-import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseLeasesRequest;
 import io.metastore.api.rpc.LeaseLeasesResponse;
@@ -22,6 +19,7 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
+import io.metastore.server.process.Requests;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -109,10 +107,7 @@ class AuthIT {
     private static void listLeasesWithAndWithoutKeys(AuthRun users) {
         long[] ids = {901, 902};
         for (long id : ids) {
-            users.call(
-                    "limited",
-                    LeaseGrpc.getLeaseGrantMethod(),
-                    LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+            users.call("limited", LeaseGrpc.getLeaseGrantMethod(), Requests.grant(id, 600));
         }
         users.call(
                 "limited",
@@ -130,20 +125,11 @@ class AuthIT {
     }
 
     private static void addUser(AuthRun users, String name) {
-        users.call(
-                AuthRun.NOBODY,
-                AuthGrpc.getUserAddMethod(),
-                AuthUserAddRequest.newBuilder().setName(name).setPassword("p").build());
+        users.call(AuthRun.NOBODY, AuthGrpc.getUserAddMethod(), Requests.addUser(name, "p"));
     }
 
     private static void grantRole(AuthRun users, String user, String role) {
-        users.call(
-                AuthRun.NOBODY,
-                AuthGrpc.getUserGrantRoleMethod(),
-                AuthUserGrantRoleRequest.newBuilder()
-                        .setUser(user)
-                        .setRole(role)
-                        .build());
+        users.call(AuthRun.NOBODY, AuthGrpc.getUserGrantRoleMethod(), Requests.grantRole(user, role));
     }
 
     private static void everyRange(AuthRun users, String caller) {

@@ -9,14 +9,12 @@ import io.grpc.Status;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthCheckResponse;
 import io.grpc.health.v1.HealthGrpc;
-import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmRequest.AlarmAction;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.CompactionRequest;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.DowngradeRequest;
 import io.metastore.api.rpc.ElectionGrpc;
 import io.metastore.api.rpc.HashKVRequest;
@@ -28,7 +26,6 @@ import io.metastore.api.rpc.LeaseLeasesRequest;
 import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.LockRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
@@ -40,6 +37,7 @@ import io.metastore.api.rpc.WatchRequest;
 import io.metastore.server.internal.net.transport.RawHttp2;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Requests;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -93,9 +91,7 @@ class DifferentialRegressionIT {
 
     private static List<String> framesOf(ProcessMember member) throws Exception {
         PutRequest put = PutRequest.newBuilder().setKey(Keys.utf8("k")).build();
-        WatchRequest watch = WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(put.getKey()))
-                .build();
+        WatchRequest watch = Requests.watch(WatchCreateRequest.newBuilder().setKey(put.getKey()));
         try (RawHttp2 http2 = new RawHttp2(URI.create(member.clientUrl()))) {
             List<String> seen = new ArrayList<>();
             seen.addAll(http2.call("/etcdserverpb.KV/Put", 2, List.of(put)));
@@ -148,9 +144,7 @@ class DifferentialRegressionIT {
     void hashOfARevisionThatDeletesAllAndPutsAKey(String key) {
         put("k1", "old");
         put("k2", "old");
-        run.call(Rpc.of(
-                KVGrpc.getCompactMethod(),
-                CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build()));
+        run.call(Rpc.of(KVGrpc.getCompactMethod(), Requests.compact(3, true)));
         run.call(Rpc.of(KVGrpc.getTxnMethod(), deleteFromK0AndPut(putOf(key, "new"))));
         put("k3", "later");
 
@@ -163,9 +157,7 @@ class DifferentialRegressionIT {
     void hashOfARevisionThatDeletesAKeyPutsItAndDeletesItAgain() {
         put("a", "stays");
         put("k1", "old");
-        run.call(Rpc.of(
-                KVGrpc.getCompactMethod(),
-                CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build()));
+        run.call(Rpc.of(KVGrpc.getCompactMethod(), Requests.compact(3, true)));
         TxnRequest txn = deleteFromK0AndPut(putOf("k1", "new"));
         run.call(Rpc.of(
                 KVGrpc.getTxnMethod(),
@@ -197,9 +189,7 @@ class DifferentialRegressionIT {
                 Rpc.of(
                         AuthGrpc.getUserDeleteMethod(),
                         AuthUserDeleteRequest.newBuilder().setName(text).build()),
-                Rpc.of(
-                        ClusterGrpc.getMemberAddMethod(),
-                        MemberAddRequest.newBuilder().addPeerURLs(text).build()),
+                Rpc.of(ClusterGrpc.getMemberAddMethod(), Requests.addMember(text, false)),
                 Rpc.of(
                         MaintenanceGrpc.getDowngradeMethod(),
                         DowngradeRequest.newBuilder().setVersion(text).build()),
@@ -255,12 +245,7 @@ class DifferentialRegressionIT {
 
     @Test
     void statusNamesAnAlarmOfMemberZero() {
-        run.call(Rpc.of(
-                MaintenanceGrpc.getAlarmMethod(),
-                AlarmRequest.newBuilder()
-                        .setAction(AlarmAction.ACTIVATE)
-                        .setAlarm(AlarmType.NOSPACE)
-                        .build()));
+        run.call(Rpc.of(MaintenanceGrpc.getAlarmMethod(), Requests.alarm(AlarmAction.ACTIVATE, AlarmType.NOSPACE, 0)));
         run.call(Rpc.of(MaintenanceGrpc.getStatusMethod(), StatusRequest.getDefaultInstance()));
     }
 
@@ -293,8 +278,7 @@ class DifferentialRegressionIT {
         put("k1", "old");
         TxnRequest txn = deleteFromK0AndPut(putOf("k1", "new"));
         Rpc.of(KVGrpc.getTxnMethod(), txn).on(second.channel()).join();
-        CompactionRequest compaction =
-                CompactionRequest.newBuilder().setRevision(3).setPhysical(true).build();
+        CompactionRequest compaction = Requests.compact(3, true);
         RpcResult compacted = Rpc.of(KVGrpc.getCompactMethod(), compaction)
                 .on(second.channel())
                 .join();
@@ -318,10 +302,7 @@ class DifferentialRegressionIT {
 
     private static TxnRequest deleteFromK0AndPut(PutRequest.Builder put) {
         return TxnRequest.newBuilder()
-                .addSuccess(RequestOp.newBuilder()
-                        .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
-                                .setKey(Keys.utf8("k0"))
-                                .setRangeEnd(Keys.ZERO)))
+                .addSuccess(Requests.op(Requests.delete(Keys.utf8("k0"), Keys.ZERO)))
                 .addSuccess(RequestOp.newBuilder().setRequestPut(put))
                 .build();
     }

@@ -11,6 +11,7 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -57,12 +58,7 @@ final class QueueRun {
 
     /** Reads and compares the queue keys of a lock or election. */
     List<KeyValue> keys(String name) {
-        return run.call(Rpc.of(
-                        KVGrpc.getRangeMethod(),
-                        RangeRequest.newBuilder()
-                                .setKey(Keys.utf8(name + "/"))
-                                .setRangeEnd(Keys.utf8(name + "0"))
-                                .build()))
+        return run.call(Rpc.of(KVGrpc.getRangeMethod(), Requests.range(Keys.utf8(name + "/"), Keys.utf8(name + "0"))))
                 .message(RangeResponse.class)
                 .getKvsList();
     }

@@ -4,12 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.server.compat.StorageVersions;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -545,14 +546,9 @@ abstract class EtcdctlContract {
     }
 
     private static void raiseNoSpace(ProcessMember member) {
-        var channel = member.channel();
-        MaintenanceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(30, TimeUnit.SECONDS)
-                .alarm(AlarmRequest.newBuilder()
-                        .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                        .setAlarm(AlarmType.NOSPACE)
-                        .build());
-        channel.shutdownNow();
+        TestClient.of(member)
+                .maintenance()
+                .alarm(Requests.alarm(AlarmRequest.AlarmAction.ACTIVATE, AlarmType.NOSPACE, 0));
     }
 
     private static String[] concat(String[] first, String[] second) {

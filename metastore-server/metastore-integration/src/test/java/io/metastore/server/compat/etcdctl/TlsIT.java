@@ -2,17 +2,16 @@ package io.metastore.server.compat.etcdctl;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmRequest.AlarmAction;
 import io.metastore.api.rpc.AlarmType;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.server.compat.StorageVersions;
 import io.metastore.server.compat.etcdctl.Etcdctl.Result;
 import io.metastore.server.internal.net.tls.TestCa;
 import io.metastore.server.internal.net.tls.TestCa.Issued;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -23,7 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -106,14 +104,7 @@ class TlsIT {
     }
 
     private static void alarm(ProcessMember member, AlarmAction action, AlarmType alarm) {
-        ManagedChannel channel = member.channel();
-        var unused = MaintenanceGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(30, TimeUnit.SECONDS)
-                .alarm(AlarmRequest.newBuilder()
-                        .setAction(action)
-                        .setAlarm(alarm)
-                        .build());
-        channel.shutdownNow();
+        TestClient.of(member).maintenance().alarm(Requests.alarm(action, alarm, 0));
     }
 
     private static final List<String> REQUESTS = List.of(

@@ -9,16 +9,12 @@ import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.Compare;
-import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.LeaseTimeToLiveRequest;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
@@ -30,6 +26,8 @@ import io.metastore.api.rpc.WatchGrpc;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -95,8 +93,7 @@ final class Client implements AutoCloseable {
     }
 
     void grant(long lease, long ttlSeconds) {
-        var request =
-                LeaseGrantRequest.newBuilder().setID(lease).setTTL(ttlSeconds).build();
+        var request = Requests.grant(lease, ttlSeconds);
         once(Status.Code.FAILED_PRECONDITION, () -> leases().leaseGrant(request));
     }
 
@@ -135,11 +132,7 @@ final class Client implements AutoCloseable {
     }
 
     void compact(long revision) {
-        once(
-                Status.Code.OUT_OF_RANGE,
-                () -> kv().compact(CompactionRequest.newBuilder()
-                        .setRevision(revision)
-                        .build()));
+        once(Status.Code.OUT_OF_RANGE, () -> kv().compact(Requests.compact(revision, false)));
     }
 
     /** Returns the current revision, once the member has caught up. */
@@ -150,8 +143,7 @@ final class Client implements AutoCloseable {
     }
 
     int hash() {
-        return retry(() -> MaintenanceGrpc.newBlockingStub(channel).hashKV(HashKVRequest.getDefaultInstance()))
-                .getHash();
+        return retry(() -> TestClient.of(channel).hash()).getHash();
     }
 
     /** Returns a checksum of the round's keys at a revision. */
@@ -214,11 +206,11 @@ final class Client implements AutoCloseable {
     }
 
     private KVGrpc.KVBlockingStub kv() {
-        return KVGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        return KVGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT);
     }
 
     private LeaseGrpc.LeaseBlockingStub leases() {
-        return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        return LeaseGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT);
     }
 
     /** @param repeated the error that shows that an earlier attempt took effect */

@@ -1,18 +1,16 @@
 package io.metastore.server.process.faults;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.Member;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.api.rpc.MemberPromoteRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Requests;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -27,11 +25,7 @@ record AdminClient(ProcessMember endpoint) {
     void addLearner(ProcessMember learner) {
         retry("add " + learner.memberName(), channel -> {
             if (find(channel, learner).isEmpty()) {
-                cluster(channel)
-                        .memberAdd(MemberAddRequest.newBuilder()
-                                .addPeerURLs(learner.peerUrl())
-                                .setIsLearner(true)
-                                .build());
+                cluster(channel).memberAdd(Requests.addMember(learner.peerUrl(), true));
             }
         });
     }
@@ -69,9 +63,7 @@ record AdminClient(ProcessMember endpoint) {
                 "put " + key,
                 channel -> KVGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                        .put(PutRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8(key))
-                                .build()));
+                        .put(Requests.put(key)));
     }
 
     private void retry(String action, Consumer<Channel> attempt) {

@@ -7,14 +7,14 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
-import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.LoadClient;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.RecordedWatch;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import io.metastore.server.process.Workload;
 import io.metastore.server.process.history.Call;
 import io.metastore.server.process.history.Call.Outcome;
@@ -265,10 +265,7 @@ final class ClusterLoad implements AutoCloseable {
         String id = "probe%d-%d".formatted(member, probe.calls().size());
         byte[] padding = new byte[paddingBytes];
         new Random(id.hashCode()).nextBytes(padding);
-        PutRequest put = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(ByteString.copyFromUtf8(id + ".0").concat(ByteString.copyFrom(padding)))
-                .build();
+        PutRequest put = Requests.put(key, ByteString.copyFromUtf8(id + ".0").concat(ByteString.copyFrom(padding)));
         return probe.call(id, put).outcome();
     }
 
@@ -379,12 +376,6 @@ final class ClusterLoad implements AutoCloseable {
     }
 
     private void grantPermanentLease(long id) {
-        LeaseGrpc.newBlockingStub(channels.get(0))
-                .withWaitForReady()
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .leaseGrant(LeaseGrantRequest.newBuilder()
-                        .setID(id)
-                        .setTTL(1_000_000)
-                        .build());
+        TestClient.of(channels.get(0)).waitingForReady().within(TIMEOUT).grant(id, 1_000_000);
     }
 }

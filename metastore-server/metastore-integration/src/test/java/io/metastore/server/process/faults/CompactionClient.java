@@ -1,10 +1,8 @@
 package io.metastore.server.process.faults;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
@@ -15,6 +13,7 @@ import io.metastore.server.process.Eventually;
 import io.metastore.server.process.LoadClient;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.RecordedWatch;
+import io.metastore.server.process.Requests;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -105,10 +104,7 @@ final class CompactionClient implements Runnable {
         try {
             KVGrpc.newBlockingStub(channel)
                     .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-                    .compact(CompactionRequest.newBuilder()
-                            .setRevision(revision)
-                            .setPhysical(true)
-                            .build());
+                    .compact(Requests.compact(revision, true));
             return true;
         } catch (StatusRuntimeException noResponse) {
             return false; // the compaction may have been applied, or may still be
@@ -136,10 +132,7 @@ final class CompactionClient implements Runnable {
     private void readCompactedRevision(int member) {
         LoadClient client = transactions.get(member);
         String id = "past%d-%d".formatted(member, client.calls().size());
-        PutRequest put = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("past/" + member))
-                .setValue(ByteString.copyFromUtf8(id + ".0"))
-                .build();
+        PutRequest put = Requests.put("past/" + member, id + ".0");
         RangeRequest compactedRead = RangeRequest.newBuilder()
                 .setKey(ResumingWatch.ZERO)
                 .setRevision(revision - 1)

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.internal.net.tls.TestCa;
 import io.metastore.server.process.Binaries;
@@ -14,6 +13,7 @@ import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
+import io.metastore.server.process.Requests;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -140,10 +140,7 @@ class CopiesIT {
     }
 
     private static void put(ManagedChannel channel, String key) {
-        var unused = kv(channel)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build());
+        kv(channel).put(Requests.put(key));
     }
 
     private static long count(ManagedChannel channel, String prefix) {
@@ -157,7 +154,6 @@ class CopiesIT {
     }
 
     private static KVGrpc.KVBlockingStub kv(ManagedChannel channel) {
-        return KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(FaultContext.WORK_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        return KVGrpc.newBlockingStub(channel).withDeadlineAfter(FaultContext.WORK_TIMEOUT);
     }
 }

@@ -9,6 +9,7 @@ import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.LoopDisk;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.history.Violation.Rule;
 import java.util.Collection;
 import java.util.List;
@@ -141,11 +142,8 @@ final class DiskFaults {
                 alarms(member)
                         .forEach(alarm -> callAlarm(
                                 member,
-                                AlarmRequest.newBuilder()
-                                        .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                                        .setMemberID(alarm.getMemberID())
-                                        .setAlarm(alarm.getAlarm())
-                                        .build()));
+                                Requests.alarm(
+                                        AlarmRequest.AlarmAction.DEACTIVATE, alarm.getAlarm(), alarm.getMemberID())));
                 return;
             } catch (StatusRuntimeException noResponse) {
                 // Try the next member, or retry on the next call.

@@ -15,6 +15,7 @@ import io.metastore.api.rpc.StatusRequest;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.failpoints.Failpoint;
 import io.metastore.server.process.failpoints.Trap;
 import io.metastore.server.process.failpoints.Trigger;
@@ -187,10 +188,7 @@ final class FailpointFaults {
      * Adds a learner that never starts. The request is rejected until the members have been connected for some seconds.
      */
     private void addLearner(FaultStep step, int leader) {
-        MemberAddRequest request = MemberAddRequest.newBuilder()
-                .addPeerURLs("http://127.0.0.1:" + FreePorts.next())
-                .setIsLearner(true)
-                .build();
+        MemberAddRequest request = Requests.addMember("http://127.0.0.1:" + FreePorts.next(), true);
         Eventually.await(
                 FaultContext.WORK_TIMEOUT,
                 () -> step + ": a learner is added",

@@ -1,10 +1,9 @@
 package io.metastore.server.process.faults;
 
-import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.TestClient;
 import io.metastore.server.process.history.Violation;
 import io.metastore.server.process.history.Violation.Rule;
 import java.time.Duration;
@@ -14,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -58,9 +56,9 @@ final class FaultContext {
     }
 
     long appliedIndex(int member) {
-        return MaintenanceGrpc.newBlockingStub(load.channel(member))
-                .withDeadlineAfter(EFFECT_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
-                .status(StatusRequest.getDefaultInstance())
+        return TestClient.of(load.channel(member))
+                .within(EFFECT_TIMEOUT)
+                .status()
                 .getRaftAppliedIndex();
     }
 

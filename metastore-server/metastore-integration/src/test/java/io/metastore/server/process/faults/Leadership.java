@@ -2,15 +2,13 @@ package io.metastore.server.process.faults;
 
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
-import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.StatusResponse;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.TestClient;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalInt;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /** Finds the leader from the members' own status. */
@@ -61,8 +59,6 @@ final class Leadership {
 
     private StatusResponse requestStatus(int member) {
         channels.get(member).resetConnectBackoff();
-        return MaintenanceGrpc.newBlockingStub(channels.get(member))
-                .withDeadlineAfter(1, TimeUnit.SECONDS)
-                .status(StatusRequest.getDefaultInstance());
+        return TestClient.of(channels.get(member)).within(1).status();
     }
 }

@@ -1,20 +1,18 @@
 package io.metastore.server.process.faults;
 
-import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.StatusException;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseKeepAliveResponse;
 import io.metastore.api.rpc.LeaseRevokeRequest;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.LoadClient;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.history.LeaseUse;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,10 +65,7 @@ final class LeaseClient implements Runnable {
         long ttl = 0;
         long sent = System.nanoTime();
         try {
-            LeaseGrantResponse granted = lease().leaseGrant(LeaseGrantRequest.newBuilder()
-                    .setID(id)
-                    .setTTL(2 + random.nextInt(2))
-                    .build());
+            LeaseGrantResponse granted = lease().leaseGrant(Requests.grant(id, 2 + random.nextInt(2)));
             ttl = granted.getTTL();
             confirmed.add(sent);
         } catch (StatusRuntimeException noResponse) {
@@ -82,11 +77,7 @@ final class LeaseClient implements Runnable {
         for (int i = 0; i < keys; i++) {
             puts.call(
                     "lease%d-%d".formatted(id, i),
-                    PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("lease/%d/%d".formatted(id, i)))
-                            .setValue(ByteString.copyFromUtf8("lease%d-%d.0".formatted(id, i)))
-                            .setLease(id)
-                            .build());
+                    Requests.put("lease/%d/%d".formatted(id, i), "lease%d-%d.0".formatted(id, i), id));
         }
         for (int i = random.nextInt(5); i > 0 && !stopped; i--) {
             sleep(Duration.ofMillis(300 + random.nextInt(1_000)));

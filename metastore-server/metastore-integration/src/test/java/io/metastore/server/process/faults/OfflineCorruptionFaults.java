@@ -9,13 +9,13 @@ import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.Member;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.history.Violation.Rule;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -169,9 +169,7 @@ final class OfflineCorruptionFaults {
                             .filter(each -> each.getPeerURLsList().contains(member.peerUrl()))
                             .toList();
             if (matching.isEmpty()) {
-                cluster.memberAdd(MemberAddRequest.newBuilder()
-                        .addPeerURLs(member.peerUrl())
-                        .build());
+                cluster.memberAdd(Requests.addMember(member.peerUrl(), false));
                 return false;
             }
             long id = matching.get(0).getID();

@@ -4,10 +4,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.DeleteRangeRequest;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
+import io.metastore.server.process.Requests;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -60,7 +60,7 @@ final class RegisterWorkload {
             return read(key).toBuilder().setSerializable(true).build();
         }
         if (choice < 60) {
-            return put(key, id + ".0").toBuilder()
+            return Requests.put(key, text(id + ".0")).toBuilder()
                     .setPrevKv(random.nextBoolean())
                     .build();
         }
@@ -70,7 +70,7 @@ final class RegisterWorkload {
                             .setKey(key)
                             .setTarget(Compare.CompareTarget.VERSION)
                             .setVersion(random.nextInt(NEWEST_VERSIONS)))
-                    .addSuccess(RequestOp.newBuilder().setRequestPut(put(key, id + ".0")))
+                    .addSuccess(Requests.op(Requests.put(key, text(id + ".0"))))
                     .addFailure(RequestOp.newBuilder().setRequestRange(read(key)))
                     .build();
         }
@@ -78,17 +78,12 @@ final class RegisterWorkload {
                 .addSuccess(RequestOp.newBuilder()
                         .setRequestDeleteRange(
                                 DeleteRangeRequest.newBuilder().setKey(key).setPrevKv(random.nextBoolean())))
-                .addSuccess(
-                        RequestOp.newBuilder().setRequestPut(put(text("marker/r%02d".formatted(client)), id + ".0")))
+                .addSuccess(Requests.op(Requests.put(text("marker/r%02d".formatted(client)), text(id + ".0"))))
                 .build();
     }
 
     private static RangeRequest read(ByteString key) {
         return RangeRequest.newBuilder().setKey(key).build();
-    }
-
-    private static PutRequest put(ByteString key, String value) {
-        return PutRequest.newBuilder().setKey(key).setValue(text(value)).build();
     }
 
     private static ByteString text(String text) {

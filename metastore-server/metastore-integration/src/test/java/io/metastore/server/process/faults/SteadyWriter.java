@@ -5,11 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
+import io.metastore.server.process.Requests;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -68,10 +68,7 @@ final class SteadyWriter implements AutoCloseable {
         while (writing) {
             for (ProcessMember member : serving.keySet()) {
                 serving.computeIfPresent(member, (same, channel) -> {
-                    var _ = kv(channel)
-                            .put(PutRequest.newBuilder()
-                                    .setKey(ByteString.copyFromUtf8(PREFIX + written.get()))
-                                    .build());
+                    kv(channel).put(Requests.put(PREFIX + written.get()));
                     written.incrementAndGet();
                     return channel;
                 });

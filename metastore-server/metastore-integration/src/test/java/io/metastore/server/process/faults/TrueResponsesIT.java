@@ -6,7 +6,6 @@ import static java.util.Collections.nCopies;
 import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
@@ -24,6 +23,7 @@ import io.metastore.server.process.Eventually;
 import io.metastore.server.process.LoadClient;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.Program;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.history.Call;
 import io.metastore.server.process.history.Call.Outcome;
 import io.metastore.storage.backup.SnapshotStatus;
@@ -153,10 +153,7 @@ class TrueResponsesIT {
     private void abandonLease(ClusterLoad load) {
         var leases = LeaseGrpc.newBlockingStub(load.channel(0));
         long granted = System.nanoTime();
-        leases.leaseGrant(LeaseGrantRequest.newBuilder()
-                .setID(LEASE)
-                .setTTL(TTL.toSeconds())
-                .build());
+        leases.leaseGrant(Requests.grant(LEASE, TTL.toSeconds()));
         Eventually.Condition expired = () -> leases.leaseTimeToLive(
                                 LeaseTimeToLiveRequest.newBuilder().setID(LEASE).build())
                         .getTTL()
@@ -178,12 +175,8 @@ class TrueResponsesIT {
     }
 
     private void requestLargeResponses(ClusterLoad load) throws Exception {
-        RangeRequest all = RangeRequest.newBuilder()
-                .setKey(copyFromUtf8("probe/large/"))
-                .setRangeEnd(copyFromUtf8("probe/large0"))
-                .build();
-        RangeRequest one =
-                RangeRequest.newBuilder().setKey(copyFromUtf8("probe/large/0")).build();
+        RangeRequest all = Requests.range("probe/large/", "probe/large0");
+        RangeRequest one = Requests.get("probe/large/0");
         // Together these exceed the memory for responses, so some wait.
         assertThat(concurrently(load, 12, client -> call(client, "probe/read", 0, List.of(all))))
                 .extracting(Call::outcome)
@@ -240,7 +233,6 @@ class TrueResponsesIT {
     }
 
     private static MaintenanceGrpc.MaintenanceBlockingStub maintenance(ClusterLoad load, int member) {
-        return MaintenanceGrpc.newBlockingStub(load.channel(member))
-                .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        return MaintenanceGrpc.newBlockingStub(load.channel(member)).withDeadlineAfter(TIMEOUT);
     }
 }

@@ -5,12 +5,11 @@ import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.KeyValue;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
-import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.history.Violation.Rule;
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -20,7 +19,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -134,9 +132,7 @@ final class ValueFileFaults {
             for (int first = 0; first < data.keys(); first += data.keysPerTxn()) {
                 TxnRequest.Builder txn = TxnRequest.newBuilder();
                 for (int i = first; i < first + data.keysPerTxn(); i++) {
-                    txn.addSuccess(RequestOp.newBuilder()
-                            .setRequestPut(
-                                    PutRequest.newBuilder().setKey(data.key(i)).setValue(data.value(i))));
+                    txn.addSuccess(Requests.op(Requests.put(data.key(i), data.value(i))));
                 }
                 kv(channel).txn(txn.build());
             }
@@ -170,7 +166,6 @@ final class ValueFileFaults {
     }
 
     private static KVGrpc.KVBlockingStub kv(ManagedChannel channel) {
-        return KVGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(FaultContext.WORK_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        return KVGrpc.newBlockingStub(channel).withDeadlineAfter(FaultContext.WORK_TIMEOUT);
     }
 }

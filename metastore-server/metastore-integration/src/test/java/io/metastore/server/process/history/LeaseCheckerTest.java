@@ -8,6 +8,7 @@ import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.PutResponse;
 import io.metastore.api.rpc.ResponseHeader;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.history.Call.Outcome;
 import io.metastore.server.process.history.Violation.Rule;
 import java.util.ArrayList;
@@ -106,11 +107,7 @@ class LeaseCheckerTest {
 
     private void put(String key, long revision) {
         String id = "1-" + revision;
-        PutRequest request = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setValue(ByteString.copyFromUtf8(id + ".0"))
-                .setLease(LEASE)
-                .build();
+        PutRequest request = Requests.put(key, id + ".0", LEASE);
         log.add(Event.newBuilder()
                 .setKv(KeyValue.newBuilder()
                         .setKey(request.getKey())

@@ -7,6 +7,7 @@ import com.google.protobuf.Message;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.TxnRequest;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.history.Call.Outcome;
 import io.metastore.server.process.history.LinearizabilityChecker.Verdict;
 import java.time.Duration;
@@ -241,10 +242,7 @@ class LinearizabilityCheckerTest {
     }
 
     private static PutRequest put(String value) {
-        return PutRequest.newBuilder()
-                .setKey(KEY)
-                .setValue(ByteString.copyFromUtf8(value))
-                .build();
+        return Requests.put(KEY, ByteString.copyFromUtf8(value));
     }
 
     /** Returns a read that saw the value at version 1, or no key if the value is null. */

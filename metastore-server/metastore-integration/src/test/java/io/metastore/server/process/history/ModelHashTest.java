@@ -2,9 +2,7 @@ package io.metastore.server.process.history;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import io.metastore.api.rpc.DeleteRangeRequest;
-import io.metastore.api.rpc.PutRequest;
+import io.metastore.server.process.Requests;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,9 +21,7 @@ class ModelHashTest {
         assertThat(hash(-1)).isEqualTo(3305255506L);
         put("foo", "baz");
         assertThat(hash(-1)).isEqualTo(2020292994L);
-        model.execute(DeleteRangeRequest.newBuilder().setKey(utf8("foo")).build())
-                .events()
-                .forEach(log::add);
+        model.execute(Requests.delete("foo")).events().forEach(log::add);
         assertThat(hash(-1)).isEqualTo(3153096970L);
         put("k", "v");
         assertThat(hash(-1)).isEqualTo(896261032L);
@@ -37,15 +33,6 @@ class ModelHashTest {
     }
 
     private void put(String key, String value) {
-        model.execute(PutRequest.newBuilder()
-                        .setKey(utf8(key))
-                        .setValue(utf8(value))
-                        .build())
-                .events()
-                .forEach(log::add);
-    }
-
-    private static ByteString utf8(String text) {
-        return ByteString.copyFromUtf8(text);
+        model.execute(Requests.put(key, value)).events().forEach(log::add);
     }
 }

@@ -8,6 +8,7 @@ import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.history.Call.Outcome;
 import io.metastore.server.process.history.Violation.Rule;
 import java.time.Duration;
@@ -67,10 +68,7 @@ class RegisterHistoriesTest {
     }
 
     private static PutRequest put(String value) {
-        return PutRequest.newBuilder()
-                .setKey(KEY)
-                .setValue(ByteString.copyFromUtf8(value))
-                .build();
+        return Requests.put(KEY, ByteString.copyFromUtf8(value));
     }
 
     private static Call read(String value) {

@@ -12,6 +12,7 @@ import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchResponse;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.history.Call.Outcome;
 import java.util.ArrayList;
 import java.util.List;
@@ -131,10 +132,7 @@ final class SimulatedHistory {
                                 .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
                                         .setKey(anyKey())
                                         .setPrevKv(true)))
-                        .addSuccess(RequestOp.newBuilder()
-                                .setRequestPut(PutRequest.newBuilder()
-                                        .setKey(key("k/marker" + id.charAt(0)))
-                                        .setValue(key(id + ".marker"))))
+                        .addSuccess(Requests.op(Requests.put("k/marker" + id.charAt(0), id + ".marker")))
                         .build();
         };
     }

@@ -9,6 +9,7 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.history.Call.Outcome;
 import java.util.ArrayList;
 import java.util.List;
@@ -148,10 +149,7 @@ final class SimulatedRegister {
 
     /** Returns a put whose value is unique in the history. */
     PutRequest put() {
-        return PutRequest.newBuilder()
-                .setKey(KEY)
-                .setValue(ByteString.copyFromUtf8("value-" + calls.size()))
-                .build();
+        return Requests.put(KEY, ByteString.copyFromUtf8("value-" + calls.size()));
     }
 
     TxnRequest putIfVersion(long version) {

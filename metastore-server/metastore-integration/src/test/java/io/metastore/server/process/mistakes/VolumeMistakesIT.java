@@ -5,14 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
+import io.metastore.server.process.Requests;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -259,22 +258,11 @@ class VolumeMistakesIT {
     }
 
     private static void put(ProcessMember member, String key) throws Exception {
-        call(
-                member,
-                kv -> kv.put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build()));
+        call(member, kv -> kv.put(Requests.put(key)));
     }
 
     private static Set<String> keysOf(ProcessMember member) throws Exception {
-        return call(
-                        member,
-                        kv -> kv.range(RangeRequest.newBuilder()
-                                .setKey(ALL)
-                                .setRangeEnd(ALL)
-                                .build()))
-                .getKvsList()
-                .stream()
+        return call(member, kv -> kv.range(Requests.range(ALL, ALL))).getKvsList().stream()
                 .map(kv -> kv.getKey().toStringUtf8())
                 .collect(Collectors.toCollection(TreeSet::new));
     }

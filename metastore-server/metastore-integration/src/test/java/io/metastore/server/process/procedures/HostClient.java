@@ -10,9 +10,9 @@ import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.api.rpc.MemberPromoteRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
-import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.server.process.Requests;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -29,15 +29,13 @@ final class HostClient implements AutoCloseable {
 
     /** Returns the ID of the member that has responded. */
     long put(String key) {
-        PutRequest put =
-                PutRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+        PutRequest put = Requests.put(key);
         return timed(KVGrpc.newBlockingStub(channel)).put(put).getHeader().getMemberId();
     }
 
     /** Returns all keys from a linearizable read. */
     List<String> keys() {
-        RangeRequest all =
-                RangeRequest.newBuilder().setKey(ALL_KEYS).setRangeEnd(ALL_KEYS).build();
+        RangeRequest all = Requests.range(ALL_KEYS, ALL_KEYS);
         return timed(KVGrpc.newBlockingStub(channel)).range(all).getKvsList().stream()
                 .map(pair -> pair.getKey().toStringUtf8())
                 .toList();
@@ -50,10 +48,7 @@ final class HostClient implements AutoCloseable {
 
     /** Returns the new member's ID. */
     long add(String peerUrl, boolean learner) {
-        MemberAddRequest add = MemberAddRequest.newBuilder()
-                .addPeerURLs(peerUrl)
-                .setIsLearner(learner)
-                .build();
+        MemberAddRequest add = Requests.addMember(peerUrl, learner);
         return members().stream()
                 .filter(member -> member.getPeerURLsList().contains(peerUrl)
                         && member.getName().isEmpty())
@@ -72,11 +67,7 @@ final class HostClient implements AutoCloseable {
         if (members().stream()
                 .noneMatch(member ->
                         member.getID() == id && member.getPeerURLsList().equals(List.of(peerUrl)))) {
-            cluster()
-                    .memberUpdate(MemberUpdateRequest.newBuilder()
-                            .setID(id)
-                            .addPeerURLs(peerUrl)
-                            .build());
+            cluster().memberUpdate(Requests.updateMember(id, peerUrl));
         }
     }
 

@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.api.EtcdException;
-import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmRequest.AlarmAction;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.internal.base.memory.HeapSpaceGuard;
 import io.metastore.server.internal.base.memory.MemoryBudget;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Command;
@@ -85,11 +85,7 @@ class SpaceAlarmTest {
     void isRaisedAgainWhenItWasDisarmedTooEarly() {
         refusePuts(1);
         applyCommitted(commands.get(0));
-        applyCommitted(new Command.Alarm(AlarmRequest.newBuilder()
-                .setAction(AlarmAction.DEACTIVATE)
-                .setMemberID(SELF)
-                .setAlarm(AlarmType.NOSPACE)
-                .build()));
+        applyCommitted(new Command.Alarm(Requests.alarm(AlarmAction.DEACTIVATE, AlarmType.NOSPACE, SELF)));
 
         refusePuts(1);
 

@@ -3,12 +3,10 @@ package io.metastore.server.internal.base.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.AlarmMember;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
@@ -18,6 +16,7 @@ import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.Options;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.process.Requests;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -66,10 +65,7 @@ class MemoryBudgetTest {
             ManagedChannel channel = server.channel();
             var kv = KVGrpc.newBlockingStub(channel);
             var maintenance = MaintenanceGrpc.newBlockingStub(channel);
-            PutRequest put = PutRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("k"))
-                    .setValue(ByteString.copyFrom(new byte[1 << 20]))
-                    .build();
+            PutRequest put = Requests.put("k", new byte[1 << 20]);
             for (int i = 0; i < 8; i++) {
                 kv.put(put);
             }
@@ -83,15 +79,9 @@ class MemoryBudgetTest {
                             .getVersion())
                     .isEqualTo(8);
 
-            kv.compact(CompactionRequest.newBuilder()
-                    .setRevision(9)
-                    .setPhysical(true)
-                    .build());
-            maintenance.alarm(AlarmRequest.newBuilder()
-                    .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                    .setMemberID(alarm.getMemberID())
-                    .setAlarm(AlarmType.NOSPACE)
-                    .build());
+            kv.compact(Requests.compact(9, true));
+            maintenance.alarm(
+                    Requests.alarm(AlarmRequest.AlarmAction.DEACTIVATE, AlarmType.NOSPACE, alarm.getMemberID()));
             assertThat(kv.put(put).getHeader().getRevision()).isEqualTo(10);
             channel.shutdownNow();
         }

@@ -8,7 +8,6 @@ import io.grpc.Channel;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.ClusterGrpc;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DefragmentRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.HashKVRequest;
@@ -24,6 +23,7 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.SnapshotRequest;
 import io.metastore.api.rpc.TxnRequest;
+import io.metastore.server.process.Requests;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -51,8 +51,7 @@ public final class AllKindsOfCalls {
                 .hasMessageContaining("future revision");
         assertThat(catchThrowable(() -> kv.put(put.toBuilder().setLease(7).build())))
                 .hasMessageContaining("lease not found");
-        var unusedCompaction = kv.compact(
-                CompactionRequest.newBuilder().setRevision(2).setPhysical(true).build());
+        var unusedCompaction = kv.compact(Requests.compact(2, true));
         var leases = LeaseGrpc.newBlockingStub(channel);
         // Use a fixed ID, because generated IDs may differ in encoded length between the two servers.
         long lease = leases.leaseGrant(
@@ -65,11 +64,7 @@ public final class AllKindsOfCalls {
         for (AlarmRequest.AlarmAction action :
                 new AlarmRequest.AlarmAction[] {AlarmRequest.AlarmAction.ACTIVATE, AlarmRequest.AlarmAction.DEACTIVATE
                 }) {
-            var unusedAlarm = maintenance.alarm(AlarmRequest.newBuilder()
-                    .setAction(action)
-                    .setAlarm(AlarmType.NOSPACE)
-                    .setMemberID(7)
-                    .build());
+            var unusedAlarm = maintenance.alarm(Requests.alarm(action, AlarmType.NOSPACE, 7));
             var unusedScrape = Scrape.of(endpoint);
         }
         var unusedHash = maintenance.hash(HashRequest.getDefaultInstance());

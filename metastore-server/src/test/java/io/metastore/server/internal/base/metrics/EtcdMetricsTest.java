@@ -4,13 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
-import io.metastore.api.rpc.LeaseGrpc;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.StatusResponse;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.ProcFs;
@@ -18,6 +13,8 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.base.metrics.Scrape.Family;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -106,8 +103,7 @@ class EtcdMetricsTest {
         String expired = "etcd_debugging_server_lease_expired_total";
         assertThat(Scrape.of(endpoint()).value(expired)).isZero();
 
-        var unused = LeaseGrpc.newBlockingStub(channel)
-                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(1).build());
+        TestClient.of(channel).grant(0, 1);
 
         Eventually.await(
                 Duration.ofSeconds(20),
@@ -120,20 +116,14 @@ class EtcdMetricsTest {
     void sizesMatchTheStatusResponse() throws Exception {
         KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
         ByteString key = ByteString.copyFromUtf8("key");
-        var unusedPut = kv.put(PutRequest.newBuilder()
-                .setKey(key)
-                .setValue(ByteString.copyFrom(new byte[100_000]))
-                .build());
+        var unusedPut = kv.put(Requests.put(key, ByteString.copyFrom(new byte[100_000])));
         long emptied =
                 kv.put(PutRequest.newBuilder().setKey(key).build()).getHeader().getRevision();
-        var unusedCompaction = kv.compact(CompactionRequest.newBuilder()
-                .setRevision(emptied)
-                .setPhysical(true)
-                .build());
+        var unusedCompaction = kv.compact(Requests.compact(emptied, true));
 
         Eventually.await(Duration.ofSeconds(20), () -> "sizes as in the status", () -> {
             Scrape scrape = Scrape.of(endpoint());
-            StatusResponse status = MaintenanceGrpc.newBlockingStub(channel).status(StatusRequest.getDefaultInstance());
+            StatusResponse status = TestClient.of(channel).status();
             return status.getDbSize() > status.getDbSizeInUse() + 50_000
                     && (long) scrape.value("etcd_mvcc_db_total_size_in_bytes") == status.getDbSize()
                     && (long) scrape.value("etcd_mvcc_db_total_size_in_use_in_bytes") == status.getDbSizeInUse();

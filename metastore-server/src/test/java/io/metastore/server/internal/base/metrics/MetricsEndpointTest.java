@@ -12,6 +12,7 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.process.Requests;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -96,7 +97,7 @@ class MetricsEndpointTest {
         ByteString key = ByteString.copyFromUtf8("key");
         KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
         Map<String, Double> before = series(scrape());
-        kv.put(PutRequest.newBuilder().setKey(key).setValue(key).build());
+        kv.put(Requests.put(key, key));
         kv.put(PutRequest.newBuilder().setKey(key).build());
         kv.range(RangeRequest.newBuilder().setKey(key).build());
         kv.deleteRange(DeleteRangeRequest.newBuilder().setKey(key).build());
@@ -136,13 +137,10 @@ class MetricsEndpointTest {
         KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
         ByteString all = ByteString.copyFrom(new byte[] {0});
         for (int i = 0; i < 50; i++) {
-            kv.put(PutRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("key-" + i))
-                    .build());
+            kv.put(Requests.put("key-" + i));
         }
         Map<String, Double> before = series(scrape());
-        RangeRequest range =
-                RangeRequest.newBuilder().setKey(all).setRangeEnd(all).build();
+        RangeRequest range = Requests.range(all, all);
         int parts = 0;
         var responses = kv.rangeStream(range);
         while (responses.hasNext()) {

@@ -3,8 +3,8 @@ package io.metastore.server.internal.base.scheduler;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.RangeQuery;
@@ -25,13 +25,7 @@ class ReadLaneTest {
     void pointReadOvertakesCostlyReadsOfItsOwnConnection() {
         try (StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT)) {
             for (int i = 0; i < 200; i++) {
-                state.apply(
-                        new Command.Put(PutRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8("k" + i))
-                                .setValue(ByteString.copyFrom(new byte[1000]))
-                                .build()),
-                        1,
-                        1);
+                state.apply(new Command.Put(Requests.put("k" + i, new byte[1000])), 1, 1);
             }
             state.commit(1, 1);
             Queue<Runnable> workers = new ArrayDeque<>();
@@ -40,9 +34,7 @@ class ReadLaneTest {
                     List.of(ReadLimit.NONE, new ReadLimit(Long.MAX_VALUE, 100_000), new ReadLimit(10_000, 10_000))) {
                 lanes = new ReadLane(new FairLane(workers::add, 1, 1, () -> 0), null, limit, lanes);
             }
-            RangeRequest point = RangeRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("k0"))
-                    .build();
+            RangeRequest point = Requests.get("k0");
             RangeRequest list =
                     point.toBuilder().setRangeEnd(ByteString.copyFromUtf8("l")).build();
             RangeRequest scan = list.toBuilder()

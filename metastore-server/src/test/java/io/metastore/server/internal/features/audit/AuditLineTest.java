@@ -9,9 +9,9 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import io.grpc.Status;
 import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.internal.net.transport.CallOrigin;
 import io.metastore.server.internal.services.grpc.interceptor.CallRecord;
+import io.metastore.server.process.Requests;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -36,16 +36,12 @@ class AuditLineTest {
         return new String(AuditLine.of(record, Status.Code.CANCELLED), UTF_8);
     }
 
-    private static RangeRequest get(String key) {
-        return RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
-    }
-
     @Test
     void lineHasItsFieldsInOrder() {
         String line = lineOf(call.user("\u00e4\"\n")
                 .event("cancel")
                 .watch(3, "compacted")
-                .request(get("k"))
+                .request(Requests.get("k"))
                 .revision(7));
 
         JsonObject json = JsonParser.parseString(line).getAsJsonObject();
@@ -73,13 +69,13 @@ class AuditLineTest {
     @Test
     void getsAndPutsRecordKeyRangeEndAndLease() {
         Map<MessageLite, String> details = Map.of(
-                get(""), "\"\"}]",
-                get("a\"\\\n\u00e4"), "\"a\\\"\\\\\\\\\\\\x0a\\\\xc3\\\\xa4\"}]",
-                get("k".repeat(200)), '"' + "k".repeat(200) + "\"}]",
-                get(LONGEST_KEY), '"' + LONGEST_KEY + "\"}]",
-                get(LONGEST_KEY + "k"), '"' + LONGEST_KEY + "\",\"cut\":true}]",
-                get("a").toBuilder().setRangeEnd(K).build(), "\"a\",\"end\":\"k\"}]",
-                PutRequest.newBuilder().setKey(K).setValue(K).build(), "\"k\"}]",
+                Requests.get(""), "\"\"}]",
+                Requests.get("a\"\\\n\u00e4"), "\"a\\\"\\\\\\\\\\\\x0a\\\\xc3\\\\xa4\"}]",
+                Requests.get("k".repeat(200)), '"' + "k".repeat(200) + "\"}]",
+                Requests.get(LONGEST_KEY), '"' + LONGEST_KEY + "\"}]",
+                Requests.get(LONGEST_KEY + "k"), '"' + LONGEST_KEY + "\",\"cut\":true}]",
+                Requests.get("a").toBuilder().setRangeEnd(K).build(), "\"a\",\"end\":\"k\"}]",
+                Requests.put(K, K), "\"k\"}]",
                 PutRequest.newBuilder().setKey(K).setLease(255).build(), "\"k\"}],\"lease\":\"ff\"");
         for (Map.Entry<MessageLite, String> each : details.entrySet()) {
             assertThat(lineOf(newCall().request(each.getKey())))

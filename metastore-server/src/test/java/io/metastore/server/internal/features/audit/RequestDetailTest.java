@@ -23,6 +23,7 @@ import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
+import io.metastore.server.process.Requests;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -165,11 +166,7 @@ class RequestDetailTest {
 
     @Test
     void distinguishesDisarmingAnAlarmFromListingAlarms() {
-        AlarmRequest disarm = AlarmRequest.newBuilder()
-                .setAction(AlarmAction.DEACTIVATE)
-                .setAlarm(AlarmType.CORRUPT)
-                .setMemberID(0xabc)
-                .build();
+        AlarmRequest disarm = Requests.alarm(AlarmAction.DEACTIVATE, AlarmType.CORRUPT, 0xabc);
 
         assertThat(lineOf(disarm)).isEqualTo(",\"action\":\"DEACTIVATE\",\"alarm\":\"CORRUPT\",\"member\":\"abc\"");
         assertThat(lineOf(AlarmRequest.getDefaultInstance())).startsWith(",\"action\":\"GET\"");

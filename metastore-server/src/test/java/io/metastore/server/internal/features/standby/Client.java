@@ -12,16 +12,12 @@ import io.metastore.api.rpc.AuthEnableRequest;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.HashKVResponse;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseLeasesRequest;
 import io.metastore.api.rpc.LeaseStatus;
-import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.LeaseTimeToLiveResponse;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
@@ -42,6 +38,7 @@ import io.metastore.internal.remote.SnapshotDownload;
 import io.metastore.server.internal.features.standby.command.StandbyCommand;
 import io.metastore.server.internal.features.standby.source.Source;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.bolt.BoltFile;
 import java.io.ByteArrayOutputStream;
@@ -118,16 +115,11 @@ final class Client implements AutoCloseable {
     }
 
     void compact(long revision) {
-        call(
-                KVGrpc.getCompactMethod(),
-                CompactionRequest.newBuilder().setRevision(revision).build());
+        call(KVGrpc.getCompactMethod(), Requests.compact(revision, false));
     }
 
     long grant(long ttl) {
-        return call(
-                        LeaseGrpc.getLeaseGrantMethod(),
-                        LeaseGrantRequest.newBuilder().setTTL(ttl).build())
-                .getID();
+        return call(LeaseGrpc.getLeaseGrantMethod(), Requests.grant(0, ttl)).getID();
     }
 
     void addUser(String name, String password, String role) {
@@ -141,12 +133,7 @@ final class Client implements AutoCloseable {
                         .setPassword(password)
                         .setOptions(UserAddOptions.getDefaultInstance())
                         .build());
-        call(
-                AuthGrpc.getUserGrantRoleMethod(),
-                AuthUserGrantRoleRequest.newBuilder()
-                        .setUser(name)
-                        .setRole(role)
-                        .build());
+        call(AuthGrpc.getUserGrantRoleMethod(), Requests.grantRole(name, role));
     }
 
     void enableAuth() {
@@ -160,13 +147,7 @@ final class Client implements AutoCloseable {
     }
 
     void alarm(AlarmAction action, AlarmType type, long member) {
-        call(
-                MaintenanceGrpc.getAlarmMethod(),
-                AlarmRequest.newBuilder()
-                        .setAction(action)
-                        .setAlarm(type)
-                        .setMemberID(member)
-                        .build());
+        call(MaintenanceGrpc.getAlarmMethod(), Requests.alarm(action, type, member));
     }
 
     void disarm() {
@@ -206,12 +187,8 @@ final class Client implements AutoCloseable {
         Map<Long, List<Object>> leases = new TreeMap<>();
         for (LeaseStatus listed : call(LeaseGrpc.getLeaseLeasesMethod(), LeaseLeasesRequest.getDefaultInstance())
                 .getLeasesList()) {
-            LeaseTimeToLiveResponse lease = call(
-                    LeaseGrpc.getLeaseTimeToLiveMethod(),
-                    LeaseTimeToLiveRequest.newBuilder()
-                            .setID(listed.getID())
-                            .setKeys(true)
-                            .build());
+            LeaseTimeToLiveResponse lease =
+                    call(LeaseGrpc.getLeaseTimeToLiveMethod(), Requests.timeToLive(listed.getID(), true));
             leases.put(lease.getID(), List.of(lease.getGrantedTTL(), Set.copyOf(lease.getKeysList())));
         }
         Path file = scratch.resolve("digest.db");

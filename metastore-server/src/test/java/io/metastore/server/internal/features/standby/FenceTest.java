@@ -32,6 +32,7 @@ import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.MemberControl;
 import io.metastore.server.internal.replication.FenceStatus;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -243,9 +244,7 @@ class FenceTest {
                 },
                 new Metadata());
         call.request(10);
-        call.sendMessage(WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(Client.bytes("a")))
-                .build());
+        call.sendMessage(Requests.watch(WatchCreateRequest.newBuilder().setKey(Client.bytes("a"))));
         return closed;
     }
 }

@@ -2,7 +2,6 @@ package io.metastore.server.internal.features.standby;
 
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleGrantPermissionRequest;
-import io.metastore.api.rpc.AuthUserChangePasswordRequest;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrpc;
@@ -10,6 +9,7 @@ import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.Permission;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -67,11 +67,7 @@ final class RandomLoad {
                         AuthUserDeleteRequest.newBuilder().setName(name).build());
             case 1 ->
                 client.call(
-                        AuthGrpc.getUserChangePasswordMethod(),
-                        AuthUserChangePasswordRequest.newBuilder()
-                                .setName(name)
-                                .setPassword("p" + random.nextInt())
-                                .build());
+                        AuthGrpc.getUserChangePasswordMethod(), Requests.changePassword(name, "p" + random.nextInt()));
             case 2 ->
                 client.call(
                         AuthGrpc.getRoleGrantPermissionMethod(),

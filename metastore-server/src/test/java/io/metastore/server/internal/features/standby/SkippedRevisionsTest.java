@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.api.EtcdError;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
@@ -18,6 +17,7 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
+import io.metastore.server.process.Requests;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Files;
@@ -158,12 +158,7 @@ class SkippedRevisionsTest {
     }
 
     private static void compactPhysically(Client client, long revision) {
-        client.call(
-                KVGrpc.getCompactMethod(),
-                CompactionRequest.newBuilder()
-                        .setRevision(revision)
-                        .setPhysical(true)
-                        .build());
+        client.call(KVGrpc.getCompactMethod(), Requests.compact(revision, true));
     }
 
     @Test

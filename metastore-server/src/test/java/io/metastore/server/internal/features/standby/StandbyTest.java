@@ -17,7 +17,6 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
@@ -32,6 +31,7 @@ import io.metastore.server.internal.features.standby.source.Source;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.FreePorts;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.Bucket;
@@ -489,9 +489,7 @@ class StandbyTest {
         ours.disarm();
         assertThat(watch.take().getEventsCount()).isEqualTo(10);
 
-        ours.call(
-                ClusterGrpc.getMemberAddMethod(),
-                MemberAddRequest.newBuilder().addPeerURLs(standby.addMember()).build());
+        ours.call(ClusterGrpc.getMemberAddMethod(), Requests.addMember(standby.addMember(), false));
         standby.flags.put(Flag.INITIAL_CLUSTER_STATE, "existing");
         standby.start();
         try (Client joined = new Client(standby.urls().subList(1, 2))) {
@@ -783,11 +781,8 @@ class StandbyTest {
                 },
                 new Metadata());
         call.request(10);
-        call.sendMessage(WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder()
-                        .setKey(Source.LOWEST_KEY)
-                        .setRangeEnd(Source.LOWEST_KEY))
-                .build());
+        call.sendMessage(Requests.watch(
+                WatchCreateRequest.newBuilder().setKey(Source.LOWEST_KEY).setRangeEnd(Source.LOWEST_KEY)));
         assertThat(responses.take().getCreated()).isTrue();
         return responses;
     }

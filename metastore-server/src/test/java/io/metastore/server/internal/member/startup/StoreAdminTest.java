@@ -3,8 +3,6 @@ package io.metastore.server.internal.member.startup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.raft.RaftConfig;
 import io.metastore.raft.RaftNode;
 import io.metastore.server.internal.base.metrics.Metrics;
@@ -20,6 +18,7 @@ import io.metastore.server.internal.replication.Proposer;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.TimeoutCause;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
@@ -70,10 +69,7 @@ class StoreAdminTest {
                             new ProposalGate(state),
                             new MembershipOrder())) {
                 Eventually.await(BOUND, () -> "an entry is applied", () -> raft.appliedIndex() > 1);
-                proposer.submit(new Command.Put(PutRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8("k"))
-                                .setValue(ByteString.copyFrom(new byte[100_000]))
-                                .build()))
+                proposer.submit(new Command.Put(Requests.put("k", new byte[100_000])))
                         .get();
                 long before = state.dbSize();
                 diskFull = true;

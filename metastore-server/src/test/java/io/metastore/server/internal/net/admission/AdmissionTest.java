@@ -18,22 +18,18 @@ import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthRoleDeleteRequest;
 import io.metastore.api.rpc.ClusterGrpc;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseKeepAliveResponse;
 import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.LockRequest;
-import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.PutResponse;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.UnlockRequest;
 import io.metastore.api.rpc.WatchCancelRequest;
@@ -46,6 +42,8 @@ import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
 import io.metastore.server.internal.services.grpc.wire.Request;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.io.InputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -314,9 +312,7 @@ class AdmissionTest {
         start(Map.of());
         var kv = KVGrpc.newBlockingStub(channel);
         kv.put(put(1));
-        kv.compact(CompactionRequest.newBuilder()
-                .setRevision(kv.put(put(1)).getHeader().getRevision())
-                .build());
+        kv.compact(Requests.compact(kv.put(put(1)).getHeader().getRevision(), false));
         open(WatchGrpc.getWatchMethod(), 4); // the connection's free streams
         List<List<WatchRequest>> endings =
                 List.of(List.of(create(KEY), cancel(0)), List.of(createFrom(-1)), List.of(createFrom(1)), List.of());
@@ -438,9 +434,7 @@ class AdmissionTest {
         var locks = LockGrpc.newFutureStub(channel).withCompression("gzip");
         List<ListenableFuture<?>> unlocks = new ArrayList<>();
         for (int id = 1; id <= 40; id++) {
-            LeaseGrpc.newBlockingStub(channel)
-                    .leaseGrant(
-                            LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+            TestClient.of(channel).grant(id, 600);
         }
         for (int id = 1; id <= 40; id++) {
             unlocks.add(Futures.transformAsync(
@@ -455,9 +449,7 @@ class AdmissionTest {
     }
 
     private long grant() {
-        return LeaseGrpc.newBlockingStub(channel)
-                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
-                .getID();
+        return TestClient.of(channel).grant(0, 600);
     }
 
     /** Leaves the stream open. */
@@ -492,10 +484,8 @@ class AdmissionTest {
     }
 
     private static WatchRequest createWithFilters(int filters) {
-        return WatchRequest.newBuilder()
-                .setCreateRequest(
-                        WatchCreateRequest.newBuilder().setKey(KEY).addAllFiltersValue(Collections.nCopies(filters, 0)))
-                .build();
+        return Requests.watch(
+                WatchCreateRequest.newBuilder().setKey(KEY).addAllFiltersValue(Collections.nCopies(filters, 0)));
     }
 
     private void assertServesManyPuts() throws Exception {
@@ -516,9 +506,7 @@ class AdmissionTest {
     }
 
     private static WatchRequest createFrom(long revision) {
-        return WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(KEY).setStartRevision(revision))
-                .build();
+        return Requests.watch(WatchCreateRequest.newBuilder().setKey(KEY).setStartRevision(revision));
     }
 
     private static WatchRequest cancel(long watchId) {
@@ -528,10 +516,7 @@ class AdmissionTest {
     }
 
     private void assertStatusIsServed() {
-        assertThat(MaintenanceGrpc.newBlockingStub(channel)
-                        .status(StatusRequest.getDefaultInstance())
-                        .getLeader())
-                .isNotZero();
+        assertThat(TestClient.of(channel).status().getLeader()).isNotZero();
     }
 
     private String endpoint() {
@@ -552,16 +537,11 @@ class AdmissionTest {
     }
 
     private static PutRequest put(int bytes) {
-        return PutRequest.newBuilder()
-                .setKey(KEY)
-                .setValue(ByteString.copyFrom(new byte[bytes]))
-                .build();
+        return Requests.put(KEY, ByteString.copyFrom(new byte[bytes]));
     }
 
     private static WatchRequest create(ByteString key) {
-        return WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
-                .build();
+        return Requests.watch(WatchCreateRequest.newBuilder().setKey(key));
     }
 
     /** Sends a put, but never half-closes its stream. */

@@ -4,17 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.api.peer.MembersResponse;
 import io.metastore.api.rpc.ClusterGrpc;
-import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
 import io.metastore.api.rpc.ResponseHeader;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.Listener;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -41,19 +40,14 @@ class SoleMemberTest {
         Map<Flag, String> flags =
                 Map.of(Flag.LISTEN_PEER_URLS, url.toString(), Flag.INITIAL_ADVERTISE_PEER_URLS, url.toString());
         try (EmbeddedMember member = EmbeddedMember.start(directory, StorageEngine.MEMORY, flags)) {
-            ResponseHeader ids = MaintenanceGrpc.newBlockingStub(member.channel())
-                    .status(StatusRequest.getDefaultInstance())
-                    .getHeader();
+            ResponseHeader ids = TestClient.of(member.channel()).status().getHeader();
             try (PeerNetwork stranger = caller(1, ids, FreePorts.next())) {
                 assertThat(stranger.connect(0).awaitReachable(ids.getMemberId(), 1_500))
                         .isFalse();
             }
 
             long id = ClusterGrpc.newBlockingStub(member.channel())
-                    .memberAdd(MemberAddRequest.newBuilder()
-                            .addPeerURLs(callerUrl.toString())
-                            .setIsLearner(true)
-                            .build())
+                    .memberAdd(Requests.addMember(callerUrl.toString(), true))
                     .getMember()
                     .getID();
 

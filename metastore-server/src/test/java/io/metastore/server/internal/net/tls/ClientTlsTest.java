@@ -18,8 +18,6 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthEnableRequest;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
-import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseLeasesRequest;
@@ -28,9 +26,6 @@ import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.LockRequest;
 import io.metastore.api.rpc.LockResponse;
-import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.UserAddOptions;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
@@ -44,6 +39,8 @@ import io.metastore.server.internal.services.grpc.auth.AuthFixture;
 import io.metastore.server.internal.services.grpc.watch.WatchCall;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.ClientAuth;
@@ -167,11 +164,7 @@ class ClientTlsTest {
     private Status.Code put(TestCa trusted, @Nullable Issued shown) throws Exception {
         ManagedChannel channel = channel(trusted, shown);
         try {
-            KVGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(20, TimeUnit.SECONDS)
-                    .put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("k"))
-                            .build());
+            TestClient.of(channel).within(20).put("k");
             return Status.Code.OK;
         } catch (StatusRuntimeException failure) {
             return failure.getStatus().getCode();
@@ -258,10 +251,7 @@ class ClientTlsTest {
                     .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
                     .build());
         }
-        auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser("root")
-                .setRole("root")
-                .build());
+        auth.userGrantRole(Requests.grantRole("root", "root"));
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
         inProcess.shutdownNow();
     }
@@ -322,9 +312,7 @@ class ClientTlsTest {
         enableAuth(List.of("root"));
         ManagedChannel channel = channel(ca, ca.issue(""));
         try {
-            assertThatThrownBy(() -> LeaseGrpc.newBlockingStub(channel)
-                            .leaseGrant(
-                                    LeaseGrantRequest.newBuilder().setTTL(60).build()))
+            assertThatThrownBy(() -> TestClient.of(channel).grant(0, 60))
                     .hasMessageContaining(EtcdError.USER_EMPTY.text());
         } finally {
             channel.shutdownNow().awaitTermination(5, TimeUnit.SECONDS);
@@ -589,7 +577,7 @@ class ClientTlsTest {
         ManagedChannel monitor = channel(ca, ca.issue("monitor"));
         try {
             new AuthFixture(alice).setUp().enable();
-            LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(600).build();
+            LeaseGrantRequest grant = Requests.grant(0, 600);
             long id = LeaseGrpc.newBlockingStub(alice).leaseGrant(grant).getID();
 
             var leases = LeaseGrpc.newBlockingStub(monitor);
@@ -602,10 +590,7 @@ class ClientTlsTest {
                             AuthFixture.failure(() -> leases.leaseRevoke(
                                     LeaseRevokeRequest.newBuilder().setID(id).build()))))
                     .allMatch(failure -> failure.startsWith("PERMISSION_DENIED"));
-            assertThat(MaintenanceGrpc.newBlockingStub(monitor)
-                            .status(StatusRequest.getDefaultInstance())
-                            .getLeader())
-                    .isNotZero();
+            assertThat(TestClient.of(monitor).status().getLeader()).isNotZero();
         } finally {
             alice.shutdownNow();
             monitor.shutdownNow();

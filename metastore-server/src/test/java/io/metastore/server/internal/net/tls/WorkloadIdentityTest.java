@@ -3,7 +3,6 @@ package io.metastore.server.internal.net.tls;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -13,9 +12,6 @@ import io.metastore.api.rpc.AuthEnableRequest;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.UserAddOptions;
 import io.metastore.internal.tls.Pem;
 import io.metastore.server.MetaStoreServer;
@@ -23,6 +19,8 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.net.tls.TestCa.Issued;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -95,10 +93,7 @@ class WorkloadIdentityTest {
                     .setName(user)
                     .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
                     .build());
-            auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                    .setUser(user)
-                    .setRole("root")
-                    .build());
+            auth.userGrantRole(Requests.grantRole(user, "root"));
         }
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
     }
@@ -118,11 +113,7 @@ class WorkloadIdentityTest {
                 .sslContext(tls)
                 .build();
         try {
-            KVGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(20, TimeUnit.SECONDS)
-                    .put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("k"))
-                            .build());
+            TestClient.of(channel).within(20).put("k");
             return Status.OK;
         } catch (StatusRuntimeException failure) {
             return failure.getStatus();

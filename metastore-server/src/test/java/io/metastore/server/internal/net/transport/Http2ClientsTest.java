@@ -5,7 +5,6 @@ import static io.netty.handler.codec.http2.Http2FrameTypes.GO_AWAY;
 import static io.netty.handler.codec.http2.Http2FrameTypes.RST_STREAM;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
@@ -22,6 +21,7 @@ import io.metastore.server.internal.services.grpc.EmbeddedMember;
 import io.metastore.server.internal.services.http.RawHttp;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
+import io.metastore.server.process.Requests;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
@@ -160,10 +160,7 @@ class Http2ClientsTest {
             for (int i = 0; i < 100; i++) {
                 assertThat(client.ping()).isTrue();
             }
-            PutRequest put = PutRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("k"))
-                    .setValue(ByteString.copyFromUtf8("hello"))
-                    .build();
+            PutRequest put = Requests.put("k", "hello");
             var unused = KVGrpc.newBlockingStub(member.channel()).put(put);
 
             assertThat(client.await(DATA, watch)).contains("hello");

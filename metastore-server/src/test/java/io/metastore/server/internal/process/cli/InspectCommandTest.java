@@ -6,10 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.hash.Hashing;
 import com.google.gson.JsonObject;
 import com.google.gson.JsonParser;
-import com.google.protobuf.ByteString;
-import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.StatusResponse;
 import io.metastore.server.config.Flag;
@@ -18,6 +15,7 @@ import io.metastore.server.internal.base.files.FileTrees;
 import io.metastore.server.internal.features.backup.Origin;
 import io.metastore.server.internal.features.backup.store.Marker;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
+import io.metastore.server.process.TestClient;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -228,10 +226,7 @@ class InspectCommandTest {
         try (EmbeddedMember member = EmbeddedMember.start(data, engine, options)) {
             var maintenance = MaintenanceGrpc.newBlockingStub(member.channel());
             for (int i = 0; i < keys; i++) {
-                var unused = KVGrpc.newBlockingStub(member.channel())
-                        .put(PutRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8("key"))
-                                .build());
+                TestClient.of(member.channel()).put("key");
             }
             return maintenance.status(StatusRequest.getDefaultInstance());
         }

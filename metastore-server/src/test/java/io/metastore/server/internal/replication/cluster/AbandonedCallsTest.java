@@ -17,13 +17,10 @@ import io.metastore.api.rpc.AuthRoleListRequest;
 import io.metastore.api.rpc.CampaignRequest;
 import io.metastore.api.rpc.CampaignResponse;
 import io.metastore.api.rpc.ClusterGrpc;
-import io.metastore.api.rpc.CompactionRequest;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.DowngradeRequest;
 import io.metastore.api.rpc.ElectionGrpc;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaderKey;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseLeasesRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
@@ -33,11 +30,8 @@ import io.metastore.api.rpc.LockRequest;
 import io.metastore.api.rpc.LockResponse;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.MemberAddRequest;
-import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
-import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.api.rpc.ProclaimRequest;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.ResignRequest;
 import io.metastore.api.rpc.StatusRequest;
@@ -46,6 +40,8 @@ import io.metastore.server.MemberControl;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -109,8 +105,8 @@ class AbandonedCallsTest {
                         .map(member -> URI.create(member.peerUrl()))
                         .collect(Collectors.toSet()));
         List<Future<?>> abandoned = List.of(
-                kv.put(PutRequest.newBuilder().setKey(copyFromUtf8("key")).build()),
-                kv.compact(CompactionRequest.newBuilder().setRevision(3).build()),
+                kv.put(Requests.put("key")),
+                kv.compact(Requests.compact(3, false)),
                 lock(channel, "free", WAITER),
                 lock(channel, "without a lease", 0),
                 unlock(channel, held),
@@ -123,26 +119,17 @@ class AbandonedCallsTest {
                         .leaseRevoke(
                                 LeaseRevokeRequest.newBuilder().setID(WAITER).build()),
                 auth.roleAdd(AuthRoleAddRequest.newBuilder().setName("role").build()),
-                maintenance.alarm(AlarmRequest.newBuilder()
-                        .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-                        .setAlarm(AlarmType.NOSPACE)
-                        .build()),
+                maintenance.alarm(Requests.alarm(AlarmRequest.AlarmAction.ACTIVATE, AlarmType.NOSPACE, 0)),
                 maintenance.downgrade(DowngradeRequest.newBuilder()
                         .setAction(DowngradeRequest.DowngradeAction.ENABLE)
                         .setVersion("3.6")
                         .build()),
-                members.memberAdd(MemberAddRequest.newBuilder()
-                        .addPeerURLs(cluster.newPeerUrl("m5"))
-                        .build()),
-                members.memberUpdate(MemberUpdateRequest.newBuilder()
-                        .setID(learnerId)
-                        .addPeerURLs(cluster.newPeerUrl("m4"))
-                        .build()),
+                members.memberAdd(Requests.addMember(cluster.newPeerUrl("m5"), false)),
+                members.memberUpdate(Requests.updateMember(learnerId, cluster.newPeerUrl("m4"))),
                 members.memberRemove(
                         MemberRemoveRequest.newBuilder().setID(learnerId).build()));
         // These two take the same paths after the others: one is lost, and one waits for a read index first.
-        Future<?> lost = kv.deleteRange(
-                DeleteRangeRequest.newBuilder().setKey(copyFromUtf8("absent")).build());
+        Future<?> lost = kv.deleteRange(Requests.delete("absent"));
         Future<?> delayed = auth.roleDelete(
                 AuthRoleDeleteRequest.newBuilder().setRole("absent").build());
         assertThat(abandoned).allMatch(call -> call.cancel(true));
@@ -213,18 +200,13 @@ class AbandonedCallsTest {
                         .getRolesList(),
                 maintenance.alarm(AlarmRequest.getDefaultInstance()).getAlarmsList(),
                 maintenance.status(StatusRequest.getDefaultInstance()).getDowngradeInfo(),
-                ClusterGrpc.newBlockingStub(channel)
-                        .memberList(MemberListRequest.getDefaultInstance())
-                        .getMembersList()
-                        .stream()
+                TestClient.of(channel).members().stream()
                         .map(member -> List.copyOf(member.getPeerURLsList()))
                         .toList());
     }
 
     private static Future<?> grant(Channel channel, long lease) {
-        return LeaseGrpc.newFutureStub(channel)
-                .leaseGrant(
-                        LeaseGrantRequest.newBuilder().setID(lease).setTTL(600).build());
+        return LeaseGrpc.newFutureStub(channel).leaseGrant(Requests.grant(lease, 600));
     }
 
     private static ListenableFuture<LockResponse> lock(Channel channel, String name, long lease) {

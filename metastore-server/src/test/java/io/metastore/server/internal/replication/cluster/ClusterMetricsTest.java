@@ -3,13 +3,9 @@ package io.metastore.server.internal.replication.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.rpc.ClusterGrpc;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.MemberPromoteRequest;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.ProcFs;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.base.metrics.EtcdMetrics;
@@ -18,6 +14,7 @@ import io.metastore.server.internal.base.metrics.Scrape;
 import io.metastore.server.internal.base.metrics.Scrape.Family;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +58,7 @@ class ClusterMetricsTest {
     void peerMetricsMatchEtcd() throws Exception {
         LocalMember leader = cluster.awaitLeader();
         for (int i = 0; i < 20; i++) {
-            put(leader, "key-" + i);
+            leader.put("key-" + i);
         }
         LocalMember joined = join(leader);
         LocalMember leaving = cluster.awaitFollower();
@@ -96,10 +93,7 @@ class ClusterMetricsTest {
     void leaderCountsLearnerPromotions() throws Exception {
         LocalMember leader = cluster.awaitLeader();
         var members = ClusterGrpc.newBlockingStub(leader.channel()).withDeadlineAfter(60, TimeUnit.SECONDS);
-        var unusedAdded = members.memberAdd(MemberAddRequest.newBuilder()
-                .addPeerURLs(cluster.newPeerUrl("m4"))
-                .setIsLearner(true)
-                .build());
+        var unusedAdded = members.memberAdd(Requests.addMember(cluster.newPeerUrl("m4"), true));
         MemberPromoteRequest promote =
                 MemberPromoteRequest.newBuilder().setID(cluster.join("m4").id()).build();
 
@@ -121,7 +115,7 @@ class ClusterMetricsTest {
         }
         double before = scrape(leader).value(failed);
 
-        assertThatThrownBy(() -> put(leader, "key")).isInstanceOf(StatusRuntimeException.class);
+        assertThatThrownBy(() -> leader.put("key")).isInstanceOf(StatusRuntimeException.class);
 
         assertEventually(() -> assertThat(scrape(leader).value(failed)).isGreaterThan(before));
     }
@@ -140,15 +134,15 @@ class ClusterMetricsTest {
     /** Adds a member that must catch up from a snapshot, because the earlier log is truncated. */
     private LocalMember join(LocalMember leader) throws Exception {
         String url = cluster.newPeerUrl("m4");
-        var unused = ClusterGrpc.newBlockingStub(leader.channel())
+        ClusterGrpc.newBlockingStub(leader.channel())
                 .withDeadlineAfter(20, TimeUnit.SECONDS)
-                .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(url).build());
+                .memberAdd(Requests.addMember(url, false));
         return cluster.join("m4");
     }
 
     @Test
     void dashboardAndAlertsFindTheirSeriesAtEachMember() throws Exception {
-        put(cluster.awaitLeader(), "key");
+        cluster.awaitLeader().put("key");
 
         for (LocalMember member : cluster.members()) {
             assertEventually(() -> {
@@ -158,13 +152,5 @@ class ClusterMetricsTest {
                         .allMatch(series -> scrape.has(series.name(), series.labels()));
             });
         }
-    }
-
-    private static void put(LocalMember member, String key) {
-        var unused = KVGrpc.newBlockingStub(member.channel())
-                .withDeadlineAfter(10, TimeUnit.SECONDS)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build());
     }
 }

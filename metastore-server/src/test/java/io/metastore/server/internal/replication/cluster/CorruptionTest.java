@@ -11,15 +11,13 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AlarmMember;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.internal.replication.corruption.CorruptionMonitor;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.engine.Bucket;
 import io.metastore.storage.engine.Cursor;
 import io.metastore.storage.engine.EngineBatch;
@@ -73,15 +71,11 @@ class CorruptionTest {
 
     private static long put(LocalMember member, String key) {
         ByteString bytes = ByteString.copyFromUtf8(key);
-        return kv(member)
-                .put(PutRequest.newBuilder().setKey(bytes).setValue(bytes).build())
-                .getHeader()
-                .getRevision();
+        return kv(member).put(Requests.put(bytes, bytes)).getHeader().getRevision();
     }
 
     private static void compact(LocalMember member, long revision) {
-        var unused = kv(member)
-                .compact(CompactionRequest.newBuilder().setRevision(revision).build());
+        kv(member).compact(Requests.compact(revision, false));
     }
 
     private static List<AlarmMember> alarms(LocalMember member, AlarmRequest request) {
@@ -147,19 +141,10 @@ class CorruptionTest {
         awaitAlarm(altered, corrupt(id));
         assertThatThrownBy(() -> put(leader, "a")).hasMessageContaining(EtcdError.CORRUPT.text());
         assertThatThrownBy(() -> compact(leader, 2)).hasMessageContaining(EtcdError.CORRUPT.text());
-        assertThat(kv(leader)
-                        .range(RangeRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8("key-1"))
-                                .build())
-                        .getCount())
-                .isEqualTo(1);
+        assertThat(kv(leader).range(Requests.get("key-1")).getCount()).isEqualTo(1);
 
         cluster.stop(altered);
-        AlarmRequest disarm = AlarmRequest.newBuilder()
-                .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                .setAlarm(AlarmType.CORRUPT)
-                .setMemberID(id)
-                .build();
+        AlarmRequest disarm = Requests.alarm(AlarmRequest.AlarmAction.DEACTIVATE, AlarmType.CORRUPT, id);
         assertThat(Eventually.answer(LocalCluster.BOUND, () -> {
                     var unused = alarms(leader, disarm);
                     return put(leader, "after");

@@ -3,26 +3,24 @@ package io.metastore.server.internal.replication.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseKeepAliveResponse;
 import io.metastore.api.rpc.LeaseTimeToLiveRequest;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.PutResponse;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.MemberControl;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.internal.services.grpc.interceptor.CallChecks;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -96,9 +94,7 @@ class LeaderChangeTest {
     /** One of the followers wins, and must serve the requests that it had forwarded. */
     @Test
     void leaseRequestsFollowTheLeader() throws Exception {
-        long lease = LeaseGrpc.newBlockingStub(leader.channel())
-                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
-                .getID();
+        long lease = TestClient.of(leader.channel()).grant(0, 600);
         muteLeader();
         var query = LeaseTimeToLiveRequest.newBuilder().setID(lease).build();
         var queries = followers.stream()
@@ -134,11 +130,7 @@ class LeaderChangeTest {
 
         Future<PutResponse> write = put(channel, "key");
         // A serializable read passes the same check, and completes without a leader.
-        KVGrpc.newBlockingStub(channel)
-                .range(RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("key"))
-                        .setSerializable(true)
-                        .build());
+        KVGrpc.newBlockingStub(channel).range(Requests.get("key", true));
         assertThat(control(survivor).leaderId()).isZero();
         assertThat(write).isNotDone();
 
@@ -176,17 +168,11 @@ class LeaderChangeTest {
     }
 
     private static Future<PutResponse> put(Channel channel, String key) {
-        return KVGrpc.newFutureStub(channel)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build());
+        return KVGrpc.newFutureStub(channel).put(Requests.put(key));
     }
 
     private long versionOf(String key) {
-        var found = KVGrpc.newBlockingStub(followers.get(0).channel())
-                .range(RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .build());
+        var found = TestClient.of(followers.get(0).channel()).get(key);
         return found.getKvsCount() == 0 ? 0 : found.getKvs(0).getVersion();
     }
 

@@ -1,19 +1,15 @@
 package io.metastore.server.internal.replication.cluster;
 
-import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.ClusterGrpc;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
-import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.StatusResponse;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -42,10 +38,12 @@ public final class LocalCluster implements AutoCloseable {
     /** One member and a channel to it. */
     public record LocalMember(String name, String peerUrl, MetaStoreServer server, ManagedChannel channel) {
 
+        public TestClient client() {
+            return TestClient.of(channel).within(10);
+        }
+
         public StatusResponse status() {
-            return MaintenanceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(10, TimeUnit.SECONDS)
-                    .status(StatusRequest.getDefaultInstance());
+            return client().status();
         }
 
         public long id() {
@@ -53,16 +51,11 @@ public final class LocalCluster implements AutoCloseable {
         }
 
         public boolean leads() {
-            StatusResponse status = status();
-            return status.getLeader() == status.getHeader().getMemberId();
+            return client().leads();
         }
 
         public void put(String key) {
-            KVGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(10, TimeUnit.SECONDS)
-                    .put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8(key))
-                            .build());
+            client().put(key);
         }
 
         /** Checks for the key with a linearizable read. */
@@ -76,14 +69,7 @@ public final class LocalCluster implements AutoCloseable {
         }
 
         private boolean has(String key, boolean serializable) {
-            return KVGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(10, TimeUnit.SECONDS)
-                            .range(RangeRequest.newBuilder()
-                                    .setKey(ByteString.copyFromUtf8(key))
-                                    .setSerializable(serializable)
-                                    .build())
-                            .getCount()
-                    == 1;
+            return client().kv().range(Requests.get(key, serializable)).getCount() == 1;
         }
 
         /** Returns a stub for the Cluster service. */

@@ -18,13 +18,10 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AuthEnableRequest;
 import io.metastore.api.rpc.AuthGrpc;
-import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.AuthenticateRequest;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.DefragmentRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseKeepAliveResponse;
@@ -34,9 +31,7 @@ import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.api.rpc.MemberPromoteRequest;
 import io.metastore.api.rpc.MemberPromoteResponse;
 import io.metastore.api.rpc.MoveLeaderRequest;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.PutResponse;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.StatusRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
@@ -48,7 +43,9 @@ import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.TcpProxy;
+import io.metastore.server.process.TestClient;
 import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
@@ -101,9 +98,7 @@ class LocalClusterTest {
             }
         }
         LocalMember follower = cluster.awaitFollower();
-        long lease = LeaseGrpc.newBlockingStub(follower.channel())
-                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build())
-                .getID();
+        long lease = TestClient.of(follower.channel()).grant(0, 60);
         assertThat(LeaseGrpc.newBlockingStub(follower.channel())
                         .leaseTimeToLive(
                                 LeaseTimeToLiveRequest.newBuilder().setID(lease).build())
@@ -247,11 +242,7 @@ class LocalClusterTest {
     }
 
     private static ListenableFuture<PutResponse> putMib(LocalMember member) {
-        return KVGrpc.newFutureStub(member.channel())
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("large"))
-                        .setValue(ByteString.copyFrom(new byte[1 << 20]))
-                        .build());
+        return KVGrpc.newFutureStub(member.channel()).put(Requests.put("large", new byte[1 << 20]));
     }
 
     @Test
@@ -283,10 +274,7 @@ class LocalClusterTest {
         assertThatThrownBy(() -> left.has("before")).isInstanceOf(StatusRuntimeException.class);
         assertThatThrownBy(() -> KVGrpc.newBlockingStub(left.channel())
                         .withInterceptors(needsLeader())
-                        .range(RangeRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8("before"))
-                                .setSerializable(true)
-                                .build()))
+                        .range(Requests.get("before", true)))
                 .hasMessageContaining(EtcdError.NO_LEADER.text());
         MemberListRequest old = MemberListRequest.getDefaultInstance();
         assertThat(left.cluster().memberList(old).getMembersCount()).isEqualTo(2);
@@ -349,14 +337,8 @@ class LocalClusterTest {
 
         for (LocalMember member : cluster.members()) {
             for (int i = 0; i < 5; i++) {
-                AuthenticateRequest user = AuthenticateRequest.newBuilder()
-                        .setName(member.name() + i)
-                        .setPassword("p")
-                        .build();
-                var added = asRoot.userAdd(AuthUserAddRequest.newBuilder()
-                        .setName(user.getName())
-                        .setPassword(user.getPassword())
-                        .build());
+                AuthenticateRequest user = Requests.authenticate(member.name() + i, "p");
+                var added = asRoot.userAdd(Requests.addUser(user.getName(), user.getPassword()));
                 assertThat(added.hasHeader()).isTrue();
                 assertThat(AuthGrpc.newBlockingStub(member.channel())
                                 .authenticate(user)
@@ -369,18 +351,9 @@ class LocalClusterTest {
     /** Enables auth and returns root's login request. */
     private static AuthenticateRequest enableAuth(LocalMember member) {
         AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(member.channel());
-        AuthenticateRequest root = AuthenticateRequest.newBuilder()
-                .setName("root")
-                .setPassword("secret")
-                .build();
-        auth.userAdd(AuthUserAddRequest.newBuilder()
-                .setName(root.getName())
-                .setPassword(root.getPassword())
-                .build());
-        auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser(root.getName())
-                .setRole("root")
-                .build());
+        AuthenticateRequest root = Requests.authenticate("root", "secret");
+        auth.userAdd(Requests.addUser(root.getName(), root.getPassword()));
+        auth.userGrantRole(Requests.grantRole(root.getName(), "root"));
         auth.authEnable(AuthEnableRequest.getDefaultInstance());
         return root;
     }
@@ -403,9 +376,7 @@ class LocalClusterTest {
         assertThatThrownBy(() -> KVGrpc.newBlockingStub(left.channel())
                         .withInterceptors(token, needsLeader())
                         .withDeadlineAfter(3, TimeUnit.SECONDS)
-                        .range(RangeRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8("a"))
-                                .build()))
+                        .range(Requests.get("a")))
                 .hasMessageContaining(EtcdError.NO_LEADER.text());
     }
 
@@ -446,9 +417,7 @@ class LocalClusterTest {
                     @Override
                     public void onCompleted() {}
                 });
-        call.onNext(WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("a")))
-                .build());
+        call.onNext(Requests.watch(WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8("a"))));
         return first.get(20, TimeUnit.SECONDS);
     }
 

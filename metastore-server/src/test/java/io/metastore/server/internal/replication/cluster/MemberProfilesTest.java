@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.util.concurrent.Futures;
-import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.DowngradeRequest;
@@ -14,11 +13,11 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.cluster.FeatureLevel;
 import java.nio.file.Path;
 import java.util.List;
@@ -75,10 +74,7 @@ class MemberProfilesTest {
         try (LocalCluster cluster = new LocalCluster(directory, 3, flags)) {
             LocalMember follower = cluster.awaitFollower();
             cluster.stop(follower);
-            PutRequest large = PutRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("large"))
-                    .setValue(ByteString.copyFrom(new byte[7 << 20]))
-                    .build();
+            PutRequest large = Requests.put("large", new byte[7 << 20]);
             Eventually.answer(
                     LocalCluster.BOUND,
                     () -> KVGrpc.newBlockingStub(cluster.awaitLeader().channel())
@@ -174,17 +170,12 @@ class MemberProfilesTest {
     }
 
     private static void add(LocalCluster cluster, String name, boolean learner) throws Exception {
-        cluster.awaitLeader()
-                .cluster()
-                .memberAdd(MemberAddRequest.newBuilder()
-                        .addPeerURLs(cluster.newPeerUrl(name))
-                        .setIsLearner(learner)
-                        .build());
+        cluster.awaitLeader().cluster().memberAdd(Requests.addMember(cluster.newPeerUrl(name), learner));
     }
 
     private static void grantTooManyLeases(LocalMember member) throws Exception {
         var leases = LeaseGrpc.newFutureStub(member.channel());
-        LeaseGrantRequest grant = LeaseGrantRequest.newBuilder().setTTL(3600).build();
+        LeaseGrantRequest grant = Requests.grant(0, 3600);
         for (int granted = 0; granted < TOO_MANY_LEASES; granted += 500) {
             Futures.allAsList(Stream.generate(() -> leases.leaseGrant(grant))
                             .limit(500)

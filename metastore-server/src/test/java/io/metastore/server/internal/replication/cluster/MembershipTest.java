@@ -3,7 +3,6 @@ package io.metastore.server.internal.replication.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.grpc.health.v1.HealthCheckRequest;
 import io.grpc.health.v1.HealthGrpc;
 import io.metastore.api.EtcdError;
@@ -18,13 +17,14 @@ import io.metastore.api.rpc.MemberRemoveRequest;
 import io.metastore.api.rpc.MemberRemoveResponse;
 import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.api.rpc.MoveLeaderRequest;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.SnapshotRequest;
 import io.metastore.server.MemberControl;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -82,10 +82,7 @@ class MembershipTest {
 
     private Member add(LocalMember via, String name, boolean learner) {
         return via.cluster()
-                .memberAdd(MemberAddRequest.newBuilder()
-                        .addPeerURLs(cluster.newPeerUrl(name))
-                        .setIsLearner(learner)
-                        .build())
+                .memberAdd(Requests.addMember(cluster.newPeerUrl(name), learner))
                 .getMember();
     }
 
@@ -145,10 +142,7 @@ class MembershipTest {
         Eventually.await(LocalCluster.BOUND, () -> "the learner catches up", () -> learner.hasLocally("before"));
         assertThatThrownBy(() -> learner.has("before"))
                 .hasMessageContaining(EtcdError.NOT_SUPPORTED_FOR_LEARNER.text());
-        RangeRequest serializable = RangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("before"))
-                .setSerializable(true)
-                .build();
+        RangeRequest serializable = Requests.get("before", true);
         KVGrpc.KVBlockingStub keys = KVGrpc.newBlockingStub(learner.channel());
         assertThatThrownBy(() -> keys.rangeStream(serializable).next())
                 .hasMessageContaining(EtcdError.NOT_SUPPORTED_FOR_LEARNER.text());
@@ -238,10 +232,7 @@ class MembershipTest {
     void memberUpdateRejectsInvalidUrls() throws Exception {
         start(1);
         LocalMember first = cluster.awaitLeader();
-        MemberUpdateRequest nowhere = MemberUpdateRequest.newBuilder()
-                .setID(first.id())
-                .addPeerURLs("no url")
-                .build();
+        MemberUpdateRequest nowhere = Requests.updateMember(first.id(), "no url");
 
         assertThatThrownBy(() -> first.cluster().memberUpdate(nowhere))
                 .hasMessageContaining(EtcdError.MEMBER_BAD_URLS.text());
@@ -259,11 +250,7 @@ class MembershipTest {
         LocalMember survivor = cluster.awaitLeader();
         LocalMember moves = cluster.awaitFollower();
         long id = moves.id();
-        var unused = survivor.cluster()
-                .memberUpdate(MemberUpdateRequest.newBuilder()
-                        .setID(id)
-                        .addPeerURLs(cluster.newPeerUrl(moves.name()))
-                        .build());
+        survivor.cluster().memberUpdate(Requests.updateMember(id, cluster.newPeerUrl(moves.name())));
         cluster.stop(moves);
 
         LocalMember moved = cluster.join(moves.name());
@@ -299,12 +286,7 @@ class MembershipTest {
         add(first, "m2");
         LocalMember second = cluster.join("m2", Map.of(Flag.MAX_REQUEST_BYTES, "1572864"));
 
-        KVGrpc.newBlockingStub(first.channel())
-                .withDeadlineAfter(20, TimeUnit.SECONDS)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("large"))
-                        .setValue(ByteString.copyFrom(new byte[12 << 20]))
-                        .build());
+        TestClient.of(first.channel()).within(20).put("large", new byte[12 << 20]);
 
         second.put("after");
     }

@@ -3,7 +3,6 @@ package io.metastore.server.internal.replication.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.api.rpc.ClusterGrpc;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.standby.StandbyStatusResponse;
 import io.metastore.server.ProcFs;
 import io.metastore.server.config.Flag;
@@ -17,6 +16,7 @@ import io.metastore.server.internal.features.standby.StandbyMetrics;
 import io.metastore.server.internal.member.metrics.RaftMetrics;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -56,11 +56,7 @@ class MetricsReferenceTest {
                 directory, 1, Map.of(Flag.METRICS, "extensive", Flag.STRICT_RECONFIG_CHECK, "false"))) {
             LocalMember leader = cluster.awaitLeader();
             AllKindsOfCalls.make(leader.channel(), endpoint(leader));
-            var unused = ClusterGrpc.newBlockingStub(leader.channel())
-                    .memberAdd(MemberAddRequest.newBuilder()
-                            .addPeerURLs(cluster.newPeerUrl("m2"))
-                            .setIsLearner(true)
-                            .build());
+            ClusterGrpc.newBlockingStub(leader.channel()).memberAdd(Requests.addMember(cluster.newPeerUrl("m2"), true));
             LocalMember learner = cluster.join(
                     "m2",
                     Map.of(

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.metastore.api.rpc.DefragmentRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
+import io.metastore.server.process.Requests;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -28,11 +28,7 @@ class MixedEnginesTest {
                 leader.put("k" + i);
                 MaintenanceGrpc.newBlockingStub(leader.channel()).defragment(DefragmentRequest.getDefaultInstance());
             }
-            leader.cluster()
-                    .memberAdd(MemberAddRequest.newBuilder()
-                            .addPeerURLs(cluster.newPeerUrl("m2"))
-                            .setIsLearner(true)
-                            .build());
+            leader.cluster().memberAdd(Requests.addMember(cluster.newPeerUrl("m2"), true));
 
             for (int start = 0; start < 2; start++) {
                 LocalMember follower = cluster.join("m2", Map.of(Flag.STORAGE_ENGINE, followerEngine));

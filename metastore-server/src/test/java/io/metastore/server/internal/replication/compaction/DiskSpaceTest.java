@@ -2,17 +2,15 @@ package io.metastore.server.internal.replication.compaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DefragmentRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.io.File;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -51,12 +49,14 @@ class DiskSpaceTest {
                     () -> bytes(state) + bytes(snapshot) < 6 * MIB);
 
             compact(kv, churn(kv, 50));
-            live = list(server);
+            live = TestClient.of(server.channel()).range("a", "z").getKvsList();
             maintenance.defragment(DefragmentRequest.getDefaultInstance());
             assertThat(bytes(dir.toFile())).as("two log segments and the data").isLessThan(70 * MIB);
         }
         try (MetaStoreServer server = start()) {
-            assertThat(list(server)).hasSize(81).isEqualTo(live);
+            assertThat(TestClient.of(server.channel()).range("a", "z").getKvsList())
+                    .hasSize(81)
+                    .isEqualTo(live);
         }
     }
 
@@ -80,28 +80,11 @@ class DiskSpaceTest {
     private static long put(KVGrpc.KVBlockingStub kv, String key, int bytes) {
         byte[] value = new byte[bytes];
         new SplittableRandom(key.hashCode()).nextBytes(value);
-        return kv.put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .setValue(ByteString.copyFrom(value))
-                        .build())
-                .getHeader()
-                .getRevision();
+        return kv.put(Requests.put(key, value)).getHeader().getRevision();
     }
 
     private static void compact(KVGrpc.KVBlockingStub kv, long revision) {
-        kv.compact(CompactionRequest.newBuilder()
-                .setRevision(revision)
-                .setPhysical(true)
-                .build());
-    }
-
-    private static List<KeyValue> list(MetaStoreServer server) {
-        return KVGrpc.newBlockingStub(server.channel())
-                .range(RangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("a"))
-                        .setRangeEnd(ByteString.copyFromUtf8("z"))
-                        .build())
-                .getKvsList();
+        kv.compact(Requests.compact(revision, true));
     }
 
     /** Tolerates files that are deleted meanwhile. */

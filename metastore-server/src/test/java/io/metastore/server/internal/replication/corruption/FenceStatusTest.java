@@ -8,10 +8,10 @@ import ch.qos.logback.core.AppenderBase;
 import io.metastore.api.log.FinishSeed;
 import io.metastore.api.log.HashComparison;
 import io.metastore.api.log.StandbyStep;
-import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmRequest.AlarmAction;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.server.internal.replication.FenceStatus;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.cluster.Member;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
@@ -129,11 +129,7 @@ class FenceStatusTest {
     }
 
     private void alarm(AlarmAction action, AlarmType type, long memberId) {
-        apply(new Command.Alarm(AlarmRequest.newBuilder()
-                .setAction(action)
-                .setAlarm(type)
-                .setMemberID(memberId)
-                .build()));
+        apply(new Command.Alarm(Requests.alarm(action, type, memberId)));
     }
 
     private void apply(Command command) {

@@ -3,14 +3,12 @@ package io.metastore.server.internal.replication.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.rpc.LeaseCheckpointRequest;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.internal.replication.lease.LeaseAuthority.LeaseTime;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.lease.ExpiryQueue;
 import io.metastore.storage.lease.Lease;
@@ -150,15 +148,11 @@ class LeaseKeeperTest {
     }
 
     private void grant(long id, long ttl) {
-        log.submit(new Command.LeaseGrant(
-                LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build()));
+        log.submit(new Command.LeaseGrant(Requests.grant(id, ttl)));
     }
 
     private void put(String key, long lease) {
-        log.submit(new Command.Put(PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8(key))
-                .setLease(lease)
-                .build()));
+        log.submit(new Command.Put(Requests.put(key, "", lease)));
     }
 
     private void advance(Duration by) {

@@ -1,14 +1,13 @@
 package io.metastore.server.internal.services.grpc;
 
-import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.process.Requests;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
@@ -26,9 +25,7 @@ class AnswerHeadersTest {
             try {
                 KVGrpc.newBlockingStub(channel)
                         .withInterceptors(MetadataUtils.newCaptureMetadataInterceptor(headers, trailers))
-                        .range(RangeRequest.newBuilder()
-                                .setKey(copyFromUtf8("a"))
-                                .build());
+                        .range(Requests.get("a"));
             } finally {
                 channel.shutdownNow();
             }

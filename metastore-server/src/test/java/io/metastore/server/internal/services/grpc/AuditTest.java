@@ -13,12 +13,8 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
-import io.metastore.api.rpc.AuthUserChangePasswordRequest;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.Compare;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseKeepAliveResponse;
@@ -40,6 +36,8 @@ import io.metastore.server.internal.base.metrics.Scrape;
 import io.metastore.server.internal.services.grpc.auth.AuthFixture;
 import io.metastore.server.internal.services.http.RawHttp;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -97,17 +95,10 @@ class AuditTest {
                 .orElseThrow();
     }
 
-    private static PutRequest put(String key) {
-        return PutRequest.newBuilder()
-                .setKey(copyFromUtf8(key))
-                .setValue(copyFromUtf8(SECRET))
-                .build();
-    }
-
     @Test
     void logsKeysRevisionAndResultOfKvCalls() throws Exception {
         KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(network);
-        var put = kv.put(PutRequest.newBuilder(put("a"))
+        var put = kv.put(PutRequest.newBuilder(Requests.put("a", SECRET))
                 .setKey(ByteString.copyFrom(new byte[] {'a', '"', '\\', 0, (byte) 0xff}))
                 .build());
         assertThat(line("etcdserverpb.KV/Put"))
@@ -116,24 +107,17 @@ class AuditTest {
                 .contains("\"keys\":[{\"key\":\"a\\\"\\\\\\\\\\\\x00\\\\xff\"}]")
                 .matches(".*,\"revision\":" + put.getHeader().getRevision() + ",\"micros\":\\d+,\"code\":\"OK\"}");
 
-        var range = kv.range(RangeRequest.newBuilder()
-                .setKey(copyFromUtf8("r"))
-                .setRangeEnd(copyFromUtf8("s"))
-                .build());
+        var range = kv.range(Requests.range("r", "s"));
         assertThat(line("etcdserverpb.KV/Range"))
                 .contains("\"keys\":[{\"key\":\"r\",\"end\":\"s\"}],\"revision\":"
                         + range.getHeader().getRevision());
 
-        var deleted = kv.deleteRange(DeleteRangeRequest.newBuilder()
-                .setKey(copyFromUtf8("d"))
-                .setRangeEnd(ByteString.copyFrom(new byte[1]))
-                .build());
+        var deleted = kv.deleteRange(Requests.delete(copyFromUtf8("d"), ByteString.copyFrom(new byte[1])));
         assertThat(line("etcdserverpb.KV/DeleteRange"))
                 .contains("{\"key\":\"d\",\"end\":\"\\\\x00\"}],\"revision\":"
                         + deleted.getHeader().getRevision());
 
-        assertThat(AuthFixture.failure(() -> kv.compact(
-                        CompactionRequest.newBuilder().setRevision(1000).build())))
+        assertThat(AuthFixture.failure(() -> kv.compact(Requests.compact(1000, false))))
                 .isNotEqualTo("OK");
         assertThat(line("etcdserverpb.KV/Compact")).contains("\"compact\":1000,", "\"code\":\"OutOfRange\"");
     }
@@ -146,12 +130,9 @@ class AuditTest {
                                 .setKey(copyFromUtf8("c"))
                                 .setTarget(Compare.CompareTarget.VALUE)
                                 .setValue(copyFromUtf8(SECRET)))
-                        .addSuccess(RequestOp.newBuilder().setRequestPut(put("p")))
+                        .addSuccess(Requests.op(Requests.put("p", SECRET)))
                         .addFailure(RequestOp.newBuilder()
-                                .setRequestTxn(TxnRequest.newBuilder()
-                                        .addSuccess(RequestOp.newBuilder()
-                                                .setRequestDeleteRange(DeleteRangeRequest.newBuilder()
-                                                        .setKey(copyFromUtf8("d"))))))
+                                .setRequestTxn(TxnRequest.newBuilder().addSuccess(Requests.op(Requests.delete("d")))))
                         .build());
         assertThat(done.getSucceeded()).isFalse();
         assertThat(line("etcdserverpb.KV/Txn"))
@@ -176,11 +157,7 @@ class AuditTest {
         assertThat(AuthFixture.failure(() -> AuthFixture.put(users.as(token + "-forged"), "f")))
                 .isNotEqualTo("OK");
         assertThat(line("\"key\":\"f\"")).contains("\"user\":\"\"").doesNotContain("\"code\":\"OK\"");
-        var changed = users.auth()
-                .userChangePassword(AuthUserChangePasswordRequest.newBuilder()
-                        .setName("alice")
-                        .setPassword("changed-secret")
-                        .build());
+        var changed = users.auth().userChangePassword(Requests.changePassword("alice", "changed-secret"));
         assertThat(changed.hasHeader()).isTrue();
         assertThat(line("UserChangePassword")).contains("\"user\":\"root\"", "\"name\":\"alice\"", "\"code\":\"OK\"");
         assertThat(line("RoleGrantPermission")).contains("\"permission\":", "\"role\":\"r\"");
@@ -220,11 +197,8 @@ class AuditTest {
     void logsTheStartAndEndOfWatches() throws Exception {
         Collected<WatchResponse> responses = new Collected<>(new LinkedBlockingQueue<>());
         StreamObserver<WatchRequest> watch = WatchGrpc.newStub(network).watch(responses);
-        watch.onNext(WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder()
-                        .setKey(copyFromUtf8("w"))
-                        .setRangeEnd(copyFromUtf8("x")))
-                .build());
+        watch.onNext(Requests.watch(
+                WatchCreateRequest.newBuilder().setKey(copyFromUtf8("w")).setRangeEnd(copyFromUtf8("x"))));
         long id = responses.next().getWatchId();
         assertThat(line("Watch/Watch", "\"event\":\"create\""))
                 .contains("\"watch\":" + id + ",", "{\"key\":\"w\",\"end\":\"x\"}", "\"code\":\"OK\"");
@@ -233,11 +207,8 @@ class AuditTest {
                 .build());
         assertThat(responses.next().getCanceled()).isTrue();
         assertThat(line("Watch/Watch", "\"event\":\"cancel\"")).contains("{\"key\":\"w\",\"end\":\"x\"}", "\"OK\"");
-        watch.onNext(WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder()
-                        .setKey(copyFromUtf8("n"))
-                        .setStartRevision(-1))
-                .build());
+        watch.onNext(Requests.watch(
+                WatchCreateRequest.newBuilder().setKey(copyFromUtf8("n")).setStartRevision(-1)));
         assertThat(responses.next().getCanceled()).isTrue();
         assertThat(line("\"event\":\"create\"", "\"key\":\"n\"")).contains("\"reason\":", "\"code\":\"Canceled\"");
         watch.onError(new InterruptedException("the client goes away"));
@@ -246,14 +217,9 @@ class AuditTest {
 
     @Test
     void keepAliveIsLoggedOnceNotPerRenewal() throws Exception {
-        long lease = LeaseGrpc.newBlockingStub(network)
-                .leaseGrant(
-                        LeaseGrantRequest.newBuilder().setID(0xabc).setTTL(60).build())
-                .getID();
+        long lease = TestClient.of(network).grant(0xabc, 60);
         assertThat(line("LeaseGrant")).contains("\"lease\":\"abc\"");
-        long another = LeaseGrpc.newBlockingStub(network)
-                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build())
-                .getID();
+        long another = TestClient.of(network).grant(0, 60);
         assertThat(line("LeaseGrant", "\"lease\":\"" + Long.toHexString(another) + "\""))
                 .contains("\"code\":\"OK\"");
         Collected<LeaseKeepAliveResponse> keepAlives = new Collected<>(new LinkedBlockingQueue<>());
@@ -282,9 +248,9 @@ class AuditTest {
 
         Metadata forged = new Metadata();
         forged.put(Metadata.Key.of("metastore-origin", Metadata.ASCII_STRING_MARSHALLER), "x 6.6.6.6:6");
-        var unused = KVGrpc.newBlockingStub(network)
+        KVGrpc.newBlockingStub(network)
                 .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(forged))
-                .put(put("forged"));
+                .put(Requests.put("forged", SECRET));
         assertThat(line("\"key\":\"forged\""))
                 .contains("\"remote\":\"127.0.0.1:")
                 .doesNotContain("via");
@@ -303,17 +269,15 @@ class AuditTest {
 
     @Test
     void inProcessCallsAreAttributedToTheApplication() throws Exception {
-        var put = KVGrpc.newBlockingStub(member.channel()).put(put("p"));
+        var put = KVGrpc.newBlockingStub(member.channel()).put(Requests.put("p", SECRET));
         assertThat(put.hasHeader()).isTrue();
         assertThat(line("KV/Put")).contains("\"remote\":\"in-process\",").doesNotContain("via");
     }
 
     @Test
     void rangeStreamIsLoggedOnce() throws Exception {
-        var put = KVGrpc.newBlockingStub(network).put(put("s"));
-        KVGrpc.newBlockingStub(network)
-                .rangeStream(RangeRequest.newBuilder().setKey(copyFromUtf8("s")).build())
-                .forEachRemaining(part -> {});
+        var put = KVGrpc.newBlockingStub(network).put(Requests.put("s", SECRET));
+        KVGrpc.newBlockingStub(network).rangeStream(Requests.get("s")).forEachRemaining(part -> {});
         assertThat(line("KV/RangeStream"))
                 .contains("\"key\":\"s\"", "\"revision\":" + put.getHeader().getRevision() + ",")
                 .doesNotContain("event");
@@ -337,7 +301,7 @@ class AuditTest {
     @Test
     void rangeIsTimedFromTheArrivalOfItsRequest() throws Exception {
         String endpoint = member.server().clientEndpoints().get(0);
-        RangeRequest get = RangeRequest.newBuilder().setKey(copyFromUtf8("r")).build();
+        RangeRequest get = Requests.get("r");
         var connected = KVGrpc.newBlockingStub(member.channel()).range(get);
         assertThat(connected.hasHeader()).isTrue();
         Scrape before = Scrape.of(endpoint);
@@ -369,7 +333,7 @@ class AuditTest {
 
     @Test
     void metricsCountWrittenLines() throws Exception {
-        var put = KVGrpc.newBlockingStub(network).put(put("m"));
+        var put = KVGrpc.newBlockingStub(network).put(Requests.put("m", SECRET));
         assertThat(put.hasHeader()).isTrue();
         assertThat(line("\"key\":\"m\"")).isNotEmpty();
         try (RawHttp http = new RawHttp(member.server().clientEndpoints().get(0))) {

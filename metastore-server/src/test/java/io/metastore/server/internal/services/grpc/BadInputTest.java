@@ -22,7 +22,6 @@ import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
 import io.metastore.api.rpc.ClusterGrpc;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DefragmentRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.DowngradeRequest;
@@ -30,14 +29,12 @@ import io.metastore.api.rpc.ElectionGrpc;
 import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaderRequest;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseKeepAliveResponse;
 import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
-import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
@@ -48,6 +45,7 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.services.grpc.watch.WatchCall;
+import io.metastore.server.process.Requests;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -111,7 +109,7 @@ class BadInputTest {
 
     @Test
     void negativeRevisionAndLimitAreIgnored() {
-        kv.put(put("k", "v"));
+        kv.put(Requests.put("k", "v"));
 
         var response = kv.range(RangeRequest.newBuilder()
                 .setKey(copyFromUtf8("k"))
@@ -124,18 +122,16 @@ class BadInputTest {
 
     @Test
     void rejectsARequestAboveTheRequestLimit() {
-        refused(() -> kv.put(put("k", "x".repeat(1_600_000))), EtcdError.REQUEST_TOO_LARGE);
-        kv.put(put("k", "x".repeat(1_500_000)));
+        refused(() -> kv.put(Requests.put("k", "x".repeat(1_600_000))), EtcdError.REQUEST_TOO_LARGE);
+        kv.put(Requests.put("k", "x".repeat(1_500_000)));
     }
 
     @Test
     void rejectsAMessageAboveTheReceiveLimit() {
         String large = "x".repeat(3_000_000);
-        tooLarge(() -> kv.put(put("k", large)));
-        tooLarge(() -> kv.rangeStream(
-                        RangeRequest.newBuilder().setKey(copyFromUtf8(large)).build())
-                .next());
-        kv.put(put("k", "v"));
+        tooLarge(() -> kv.put(Requests.put("k", large)));
+        tooLarge(() -> kv.rangeStream(Requests.get(large)).next());
+        kv.put(Requests.put("k", "v"));
     }
 
     @Test
@@ -143,8 +139,7 @@ class BadInputTest {
         String large = "x".repeat(3_000_000);
         tooLarge(() -> AuthGrpc.newBlockingStub(channel)
                 .userDelete(AuthUserDeleteRequest.newBuilder().setName(large).build()));
-        tooLarge(() -> ClusterGrpc.newBlockingStub(channel)
-                .memberAdd(MemberAddRequest.newBuilder().addPeerURLs(large).build()));
+        tooLarge(() -> ClusterGrpc.newBlockingStub(channel).memberAdd(Requests.addMember(large, false)));
         tooLarge(() -> MaintenanceGrpc.newBlockingStub(channel)
                 .downgrade(DowngradeRequest.newBuilder().setVersion(large).build()));
         tooLarge(() -> LockGrpc.newBlockingStub(channel)
@@ -204,11 +199,11 @@ class BadInputTest {
 
     @Test
     void rejectsOversizedMetadata() {
-        kv.withInterceptors(metadata(12 << 10)).put(put("k", "v"));
+        kv.withInterceptors(metadata(12 << 10)).put(Requests.put("k", "v"));
 
-        assertThatThrownBy(() -> kv.withInterceptors(metadata(17 << 10)).put(put("k", "v")))
+        assertThatThrownBy(() -> kv.withInterceptors(metadata(17 << 10)).put(Requests.put("k", "v")))
                 .isInstanceOf(StatusRuntimeException.class);
-        kv.put(put("k", "v"));
+        kv.put(Requests.put("k", "v"));
     }
 
     private static ClientInterceptor metadata(int bytes) {
@@ -221,21 +216,19 @@ class BadInputTest {
     void tooManyOperations() {
         TxnRequest.Builder fits = TxnRequest.newBuilder();
         for (int i = 0; i < 128; i++) {
-            fits.addSuccess(RequestOp.newBuilder().setRequestPut(put("k" + i, "v")));
+            fits.addSuccess(Requests.op(Requests.put("k" + i, "v")));
         }
         kv.txn(fits.build());
 
         refused(
-                () -> kv.txn(fits.addSuccess(RequestOp.newBuilder().setRequestPut(put("l", "v")))
-                        .build()),
+                () -> kv.txn(
+                        fits.addSuccess(Requests.op(Requests.put("l", "v"))).build()),
                 EtcdError.TOO_MANY_OPS);
     }
 
     @Test
     void deepNestingIsRejected() {
-        TxnRequest nested = TxnRequest.newBuilder()
-                .addSuccess(RequestOp.newBuilder().setRequestPut(put("k", "v")))
-                .build();
+        TxnRequest nested = Requests.txn(Requests.op(Requests.put("k", "v")));
         for (int i = 0; i < 500; i++) {
             nested = TxnRequest.newBuilder()
                     .addSuccess(RequestOp.newBuilder().setRequestTxn(nested))
@@ -244,7 +237,7 @@ class BadInputTest {
         TxnRequest deep = nested;
 
         refused(() -> kv.txn(deep), EtcdError.TOO_MANY_OPS);
-        kv.put(put("k", "v"));
+        kv.put(Requests.put("k", "v"));
     }
 
     /** A canceled call resets its stream. The connection must stay open for the other calls. */
@@ -260,22 +253,19 @@ class BadInputTest {
             call.cancel();
         }
 
-        kv.put(PutRequest.newBuilder().setKey(copyFromUtf8("b")).build());
+        kv.put(Requests.put("b"));
         assertThat(other.next().getEventsCount()).isEqualTo(1);
         other.cancel();
     }
 
     @Test
     void rejectsAnUnknownLease() {
-        refused(() -> kv.put(put("k", "v").toBuilder().setLease(77).build()), EtcdError.LEASE_NOT_FOUND);
+        refused(() -> kv.put(Requests.put("k", "v").toBuilder().setLease(77).build()), EtcdError.LEASE_NOT_FOUND);
         var unknown = LeaseGrpc.newBlockingStub(channel)
                 .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder().setID(77).build());
         assertThat(unknown.getTTL()).isEqualTo(-1);
         refused(
-                () -> LeaseGrpc.newBlockingStub(channel)
-                        .leaseGrant(LeaseGrantRequest.newBuilder()
-                                .setTTL(9_000_000_001L)
-                                .build()),
+                () -> LeaseGrpc.newBlockingStub(channel).leaseGrant(Requests.grant(0, 9_000_000_001L)),
                 EtcdError.LEASE_TTL_TOO_LARGE);
     }
 
@@ -348,7 +338,7 @@ class BadInputTest {
         assertThatThrownBy(() -> call(method, cutShort, CallOptions.DEFAULT))
                 .isInstanceOf(StatusRuntimeException.class)
                 .hasMessageStartingWith("INTERNAL: grpc: " + text + ": ");
-        kv.put(put("k", "v"));
+        kv.put(Requests.put("k", "v"));
     }
 
     /** The message is tens of kilobytes on the wire. Decompression stops at the message size limit. */
@@ -363,7 +353,7 @@ class BadInputTest {
         assertThatThrownBy(() -> call(method, zeros, CallOptions.DEFAULT.withCompression("gzip")))
                 .isInstanceOf(StatusRuntimeException.class)
                 .hasMessageStartingWith("RESOURCE_EXHAUSTED: ");
-        kv.put(put("k", "v"));
+        kv.put(Requests.put("k", "v"));
     }
 
     @Test
@@ -372,35 +362,29 @@ class BadInputTest {
         String megabyte = "x".repeat(1 << 20);
         assertThatThrownBy(() -> {
                     for (int i = 0; i < 100; i++) {
-                        kv.put(put("k" + i, megabyte));
+                        kv.put(Requests.put("k" + i, megabyte));
                     }
                 })
                 .hasMessageContaining(EtcdError.NO_SPACE.text());
         AlarmRequest list = AlarmRequest.getDefaultInstance();
         assertThat(maintenance.alarm(list).getAlarms(0).getAlarm()).isEqualTo(AlarmType.NOSPACE);
-        refused(() -> kv.put(put("small", "v")), EtcdError.NO_SPACE);
-        refused(() -> kv.put(put("", megabyte)), EtcdError.NO_SPACE); // the space check precedes validation
-        kv.range(RangeRequest.newBuilder().setKey(copyFromUtf8("k0")).build());
-        long revision = kv.deleteRange(DeleteRangeRequest.newBuilder()
-                        .setKey(ByteString.copyFrom(new byte[1]))
-                        .setRangeEnd(ByteString.copyFrom(new byte[1]))
-                        .build())
+        refused(() -> kv.put(Requests.put("small", "v")), EtcdError.NO_SPACE);
+        refused(() -> kv.put(Requests.put("", megabyte)), EtcdError.NO_SPACE); // the space check precedes validation
+        kv.range(Requests.get("k0"));
+        long revision = kv.deleteRange(
+                        Requests.delete(ByteString.copyFrom(new byte[1]), ByteString.copyFrom(new byte[1])))
                 .getHeader()
                 .getRevision();
 
-        kv.compact(CompactionRequest.newBuilder()
-                .setRevision(revision)
-                .setPhysical(true)
-                .build());
+        kv.compact(Requests.compact(revision, true));
         maintenance.defragment(DefragmentRequest.getDefaultInstance());
-        refused(() -> kv.put(put("small", "v")), EtcdError.NO_SPACE);
-        maintenance.alarm(AlarmRequest.newBuilder()
-                .setAction(AlarmRequest.AlarmAction.DEACTIVATE)
-                .setAlarm(AlarmType.NOSPACE)
-                .setMemberID(maintenance.alarm(list).getAlarms(0).getMemberID())
-                .build());
+        refused(() -> kv.put(Requests.put("small", "v")), EtcdError.NO_SPACE);
+        maintenance.alarm(Requests.alarm(
+                AlarmRequest.AlarmAction.DEACTIVATE,
+                AlarmType.NOSPACE,
+                maintenance.alarm(list).getAlarms(0).getMemberID()));
 
-        kv.put(put("large", megabyte));
+        kv.put(Requests.put("large", megabyte));
         assertThat(maintenance.alarm(list).getAlarmsCount()).isZero();
     }
 
@@ -422,13 +406,6 @@ class BadInputTest {
 
     private static void starting(Path directory) throws StartException {
         MetaStoreServer.builder().dataDir(directory).build().start().close();
-    }
-
-    private static PutRequest put(String key, String value) {
-        return PutRequest.newBuilder()
-                .setKey(copyFromUtf8(key))
-                .setValue(copyFromUtf8(value))
-                .build();
     }
 
     private static void refused(ThrowingCallable call, EtcdError error) {

@@ -9,14 +9,14 @@ import static org.assertj.core.api.Assumptions.assumeThatCode;
 import io.grpc.Attributes;
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
-import io.metastore.api.rpc.AuthUserChangePasswordRequest;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.services.grpc.auth.AuthFixture;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import io.metastore.storage.internal.Refusal;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -143,11 +143,7 @@ class ClientBoundsTest {
             assertThat(early.apply("next")).contains(WRONG);
         }
 
-        var unused = users.auth()
-                .userChangePassword(AuthUserChangePasswordRequest.newBuilder()
-                        .setName("root")
-                        .setPassword("next")
-                        .build());
+        users.auth().userChangePassword(Requests.changePassword("root", "next"));
 
         assertThat(early.apply("next")).isEqualTo("OK");
     }
@@ -159,8 +155,7 @@ class ClientBoundsTest {
     }
 
     private void grant(long id) {
-        var unused = LeaseGrpc.newBlockingStub(member.channel())
-                .leaseGrant(LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+        TestClient.of(member.channel()).grant(id, 600);
     }
 
     private InetSocketAddress endpoint() {

@@ -2,7 +2,6 @@ package io.metastore.server.internal.services.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
@@ -15,6 +14,8 @@ import io.metastore.api.rpc.RangeResponse;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -65,7 +66,7 @@ class GracefulStopTest {
                 new Metadata());
         call.request(1);
         // Also flushes the first call's headers.
-        KVGrpc.newBlockingStub(channel).range(request());
+        TestClient.of(channel).get("key");
     }
 
     @AfterEach
@@ -119,12 +120,8 @@ class GracefulStopTest {
     }
 
     private void completeCall() {
-        call.sendMessage(request());
+        call.sendMessage(Requests.get("key"));
         call.halfClose();
-    }
-
-    private static RangeRequest request() {
-        return RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("key")).build();
     }
 
     /** Requests the version, and returns the status line and the headers. */

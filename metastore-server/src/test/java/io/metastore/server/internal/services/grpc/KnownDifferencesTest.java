@@ -16,14 +16,12 @@ import io.metastore.api.rpc.CampaignRequest;
 import io.metastore.api.rpc.ElectionGrpc;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.KeyValue;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.LockRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.Permission;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
@@ -33,6 +31,8 @@ import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.services.grpc.auth.AuthFixture;
 import io.metastore.server.internal.services.grpc.watch.WatchCall;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -95,14 +95,9 @@ class KnownDifferencesTest {
     @EnumSource
     void everyKeysOnlyReadReportsTheLease(StorageEngine engine) throws Exception {
         member = EmbeddedMember.start(directory, engine);
-        var unused = LeaseGrpc.newBlockingStub(member.channel())
-                .leaseGrant(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build());
+        TestClient.of(member.channel()).grant(7, 600);
         for (String value : List.of("small", "large".repeat(10_000))) {
-            var put = kv().put(PutRequest.newBuilder()
-                    .setKey(copyFromUtf8("k" + value.length()))
-                    .setValue(copyFromUtf8(value))
-                    .setLease(7)
-                    .build());
+            var put = kv().put(Requests.put("k" + value.length(), value, 7));
             assertThat(put.hasHeader()).isTrue();
         }
         assertKeysOnlyReadsReportLease(7);
@@ -175,10 +170,7 @@ class KnownDifferencesTest {
         assertThat(kv().rangeStream(oldest).next().getRangeResponse()).isEqualTo(kv().range(oldest));
 
         for (int i = 0; i < 5; i++) {
-            var _ = kv().put(PutRequest.newBuilder()
-                    .setKey(copyFromUtf8("k0" + i))
-                    .setValue(ByteString.copyFrom(new byte[90_000]))
-                    .build());
+            kv().put(Requests.put("k0" + i, new byte[90_000]));
         }
         for (RangeRequest aboveAChunk :
                 List.of(oldest, oldest.toBuilder().clearLimit().build())) {
@@ -195,10 +187,7 @@ class KnownDifferencesTest {
         ByteString holder = LockGrpc.newBlockingStub(users.root())
                 .lock(LockRequest.newBuilder().setName(name).build())
                 .getKey();
-        RangeRequest queue = RangeRequest.newBuilder()
-                .setKey(name)
-                .setRangeEnd(copyFromUtf8("b"))
-                .build();
+        RangeRequest queue = Requests.range(name, copyFromUtf8("b"));
         KVGrpc.KVBlockingStub root = KVGrpc.newBlockingStub(users.root());
         Future<?> waiter = campaigns
                 ? ElectionGrpc.newFutureStub(users.alice())
@@ -247,9 +236,7 @@ class KnownDifferencesTest {
     void keepAliveStreamRenewsAfterItsTokenIdlesOut() throws Exception {
         Channel alice =
                 startWithUsers(Map.of(Flag.AUTH_TOKEN_TTL, "2")).enable().alice();
-        long lease = LeaseGrpc.newBlockingStub(alice)
-                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
-                .getID();
+        long lease = TestClient.of(alice).grant(0, 600);
         LeaseKeepAliveRequest renewal =
                 LeaseKeepAliveRequest.newBuilder().setID(lease).build();
         var stream = LeaseGrpc.newBlockingV2Stub(alice).leaseKeepAlive();
@@ -314,10 +301,7 @@ class KnownDifferencesTest {
     }
 
     private static String read(Channel user, String key, String end) {
-        RangeRequest request = RangeRequest.newBuilder()
-                .setKey(copyFromUtf8(key))
-                .setRangeEnd(copyFromUtf8(end))
-                .build();
+        RangeRequest request = Requests.range(key, end);
         return AuthFixture.failure(() -> KVGrpc.newBlockingStub(user).range(request));
     }
 }

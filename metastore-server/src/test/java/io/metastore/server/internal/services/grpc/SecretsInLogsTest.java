@@ -3,7 +3,6 @@ package io.metastore.server.internal.services.grpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Channel;
-import io.metastore.api.rpc.AuthUserChangePasswordRequest;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.LogConfig;
@@ -11,6 +10,7 @@ import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.process.logging.LogSetup;
 import io.metastore.server.internal.process.logging.TestLogging;
 import io.metastore.server.internal.services.grpc.auth.AuthFixture;
+import io.metastore.server.process.Requests;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -56,11 +56,7 @@ class SecretsInLogsTest {
                     .isNotEqualTo("OK");
             assertThat(AuthFixture.failure(() -> users.token("n".repeat(100_000), "wrong-secret")))
                     .isNotEqualTo("OK");
-            var changed = users.auth()
-                    .userChangePassword(AuthUserChangePasswordRequest.newBuilder()
-                            .setName("alice")
-                            .setPassword("changed-secret")
-                            .build());
+            var changed = users.auth().userChangePassword(Requests.changePassword("alice", "changed-secret"));
             assertThat(changed.hasHeader()).isTrue();
         }
 

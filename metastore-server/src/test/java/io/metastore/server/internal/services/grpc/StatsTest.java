@@ -1,18 +1,15 @@
 package io.metastore.server.internal.services.grpc;
 
-import static com.google.protobuf.ByteString.copyFromUtf8;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.features.diagnostics.stats.StatsCommand;
 import io.metastore.server.internal.services.grpc.auth.AuthFixture;
 import io.metastore.server.internal.services.http.RawHttp;
+import io.metastore.server.process.TestClient;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
@@ -78,8 +75,7 @@ class StatsTest {
     @Test
     void keysAndClientsAreReportedWithTheirRequests() throws Exception {
         put("/k", "/k", "/k");
-        var unused = KVGrpc.newBlockingStub(network)
-                .range(RangeRequest.newBuilder().setKey(copyFromUtf8("/r")).build());
+        TestClient.of(network).get("/r");
 
         assertThat(get("/metastore/stats/hot-keys").body())
                 .contains("\"sampledOneOf\":1,", "\"samples\":4,", "\"samplesLost\":0,")
@@ -123,8 +119,7 @@ class StatsTest {
 
             assertThat(get("/metastore/stats/" + path, root).status()).isEqualTo(200);
         }
-        var unused = KVGrpc.newBlockingStub(auth.as(alice))
-                .range(RangeRequest.newBuilder().setKey(copyFromUtf8("a1")).build());
+        TestClient.of(auth.as(alice)).get("a1");
         assertThat(get("/metastore/stats/clients", root).body()).contains("\"user\":\"alice\",\"requests\":1,");
     }
 
@@ -180,8 +175,7 @@ class StatsTest {
 
     private void put(String... keys) {
         for (String key : keys) {
-            var unused = KVGrpc.newBlockingStub(network)
-                    .put(PutRequest.newBuilder().setKey(copyFromUtf8(key)).build());
+            TestClient.of(network).put(key);
         }
     }
 

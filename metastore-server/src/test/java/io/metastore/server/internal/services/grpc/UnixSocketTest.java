@@ -14,6 +14,7 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.net.tls.TestCa;
+import io.metastore.server.process.Requests;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -61,7 +62,7 @@ class UnixSocketTest {
             ManagedChannel channel = clientAtFile().usePlaintext().build();
             try {
                 KVGrpc.KVBlockingStub kv = KVGrpc.newBlockingStub(channel);
-                kv.put(PutRequest.newBuilder().setKey(key).setValue(key).build());
+                kv.put(Requests.put(key, key));
                 assertThat(kv.range(RangeRequest.newBuilder().setKey(key).build())
                                 .getKvs(0)
                                 .getValue())
@@ -106,9 +107,7 @@ class UnixSocketTest {
                             .build())
                     .build();
             try {
-                PutRequest put = PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("a"))
-                        .build();
+                PutRequest put = Requests.put("a");
                 assertThat(KVGrpc.newBlockingStub(channel).put(put).getHeader().getRevision())
                         .isEqualTo(2);
             } finally {

@@ -6,9 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.EtcdError;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.Compare;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.DeleteRangeResponse;
 import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.KVGrpc;
@@ -26,6 +24,7 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.process.Requests;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -77,7 +76,7 @@ class WorkedVectorsTest {
                     .addSuccess(op(putRequest("b", "1")))
                     .addSuccess(op(putRequest("c", "1")))
                     .addSuccess(RequestOp.newBuilder().setRequestRange(get("b")))
-                    .addSuccess(RequestOp.newBuilder().setRequestDeleteRange(deleteRequest("a")))
+                    .addSuccess(Requests.op(Requests.delete("a")))
                     .build());
             assertThat(txn.getHeader().getRevision()).isEqualTo(6);
             assertThat(txn.getResponses(2).getResponseRange().getKvs(0).getModRevision())
@@ -120,8 +119,7 @@ class WorkedVectorsTest {
         try (EmbeddedMember member = EmbeddedMember.start(directory, engine)) {
             kv = KVGrpc.newBlockingStub(member.channel());
             lease = LeaseGrpc.newBlockingStub(member.channel());
-            var granted =
-                    lease.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(1).build());
+            var granted = lease.leaseGrant(Requests.grant(0, 1));
             assertThat(granted.getTTL()).isEqualTo(2);
             assertThat(granted.getID()).isPositive();
 
@@ -222,12 +220,7 @@ class WorkedVectorsTest {
     }
 
     private long compact(long revision) {
-        return kv.compact(CompactionRequest.newBuilder()
-                        .setRevision(revision)
-                        .setPhysical(true)
-                        .build())
-                .getHeader()
-                .getRevision();
+        return kv.compact(Requests.compact(revision, true)).getHeader().getRevision();
     }
 
     private PutResponse put(String key, String value) {
@@ -235,11 +228,7 @@ class WorkedVectorsTest {
     }
 
     private DeleteRangeResponse delete(String key) {
-        return kv.deleteRange(deleteRequest(key));
-    }
-
-    private static DeleteRangeRequest deleteRequest(String key) {
-        return DeleteRangeRequest.newBuilder().setKey(copyFromUtf8(key)).build();
+        return kv.deleteRange(Requests.delete(key));
     }
 
     private static PutRequest.Builder putRequest(String key, String value) {

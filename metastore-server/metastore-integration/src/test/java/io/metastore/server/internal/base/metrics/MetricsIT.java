@@ -16,6 +16,7 @@ import io.metastore.server.internal.base.metrics.Scrape.Family;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
+import io.metastore.server.process.Requests;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;
@@ -113,9 +114,7 @@ class MetricsIT {
             public void onCompleted() {}
         });
         ByteString key = ByteString.copyFromUtf8("watched");
-        watch.onNext(WatchRequest.newBuilder()
-                .setCreateRequest(WatchCreateRequest.newBuilder().setKey(key))
-                .build());
+        watch.onNext(Requests.watch(WatchCreateRequest.newBuilder().setKey(key)));
         assertThat(seen.poll(20, TimeUnit.SECONDS).getCreated()).isTrue();
         var unused = KVGrpc.newBlockingStub(channel)
                 .put(PutRequest.newBuilder().setKey(key).build());

@@ -5,13 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.io.Closer;
 import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.server.config.Flag;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Requests;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -106,12 +106,7 @@ class SourceLoadIT {
         follow();
         assertThat(metric(SNAPSHOTS)).isEqualTo(1);
 
-        theirs.call(
-                KVGrpc.getDeleteRangeMethod(),
-                DeleteRangeRequest.newBuilder()
-                        .setKey(Source.LOWEST_KEY)
-                        .setRangeEnd(Source.LOWEST_KEY)
-                        .build());
+        theirs.call(KVGrpc.getDeleteRangeMethod(), Requests.delete(Source.LOWEST_KEY, Source.LOWEST_KEY));
         follow();
         standby.close();
         follow();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.grpc.ManagedChannel;
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.EtcdError;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.RangeRequest;
@@ -18,6 +17,7 @@ import io.metastore.server.process.Condition;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.Requests;
 import io.metastore.server.process.mistakes.MistakeRun;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +25,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
@@ -228,7 +227,7 @@ class StandbyMistakesIT {
         ManagedChannel channel = sites.standby.member(0).channel();
         try {
             Future<?> promotion = StandbyGrpc.newFutureStub(channel)
-                    .withDeadlineAfter(Client.BOUND.toSeconds(), TimeUnit.SECONDS)
+                    .withDeadlineAfter(Client.BOUND)
                     .promote(PromoteRequest.newBuilder().setFence(true).build());
             // Without a pause, because the fence precedes the promotion by milliseconds.
             while (!promotion.isDone() && sites.theirs.alarms().isEmpty()) {
@@ -305,12 +304,7 @@ class StandbyMistakesIT {
         sites.theirs.call(
                 KVGrpc.getDeleteRangeMethod(),
                 DeleteRangeRequest.newBuilder().setKey(Client.bytes("scratch")).build());
-        sites.theirs.call(
-                KVGrpc.getCompactMethod(),
-                CompactionRequest.newBuilder()
-                        .setRevision(write("order" + counter++))
-                        .setPhysical(true)
-                        .build());
+        sites.theirs.call(KVGrpc.getCompactMethod(), Requests.compact(write("order" + counter++), true));
     }
 
     private long write(String key) throws Exception {

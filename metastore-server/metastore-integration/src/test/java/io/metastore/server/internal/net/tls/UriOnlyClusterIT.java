@@ -4,14 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
-import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.AuthEnableRequest;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.UserAddOptions;
 import io.metastore.internal.remote.ClientTls;
@@ -21,6 +18,7 @@ import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Program;
+import io.metastore.server.process.Requests;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -154,10 +152,7 @@ class UriOnlyClusterIT {
                         .setName(user)
                         .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
                         .build());
-                auth.userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                        .setUser(user)
-                        .setRole("root")
-                        .build());
+                auth.userGrantRole(Requests.grantRole(user, "root"));
             }
             return auth.authEnable(AuthEnableRequest.getDefaultInstance());
         });
@@ -190,19 +185,11 @@ class UriOnlyClusterIT {
     }
 
     private void put(ProcessMember member, String key) throws Exception {
-        Eventually.answer(
-                TIMEOUT,
-                () -> with(
-                        member,
-                        channel -> kv(channel)
-                                .put(PutRequest.newBuilder()
-                                        .setKey(ByteString.copyFromUtf8(key))
-                                        .build())));
+        Eventually.answer(TIMEOUT, () -> with(member, channel -> kv(channel).put(Requests.put(key))));
     }
 
     private boolean has(ProcessMember member, String key) throws Exception {
-        RangeRequest range =
-                RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(key)).build();
+        RangeRequest range = Requests.get(key);
         return Eventually.answer(
                                 TIMEOUT,
                                 () -> with(member, channel -> kv(channel).range(range)))

@@ -5,12 +5,8 @@ import static io.metastore.server.internal.features.backup.continuous.BackedUpSt
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.CompactionRequest;
-import io.metastore.api.rpc.DeleteRangeRequest;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.server.internal.base.data.SpaceGuard;
 import io.metastore.server.internal.base.metrics.Metrics;
 import io.metastore.server.internal.features.backup.Progress;
@@ -23,6 +19,7 @@ import io.metastore.server.internal.features.backup.store.BackupStorage;
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.Marker;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.KvEngine;
@@ -96,8 +93,7 @@ class ContinuousBackupTest {
                         .setHashedPassword("aGFzaA==")
                         .build())),
                 new Command.RevokeExpired(List.of(1L, 2L), 1),
-                new Command.Compact(
-                        CompactionRequest.newBuilder().setRevision(5).build()));
+                new Command.Compact(Requests.compact(5, false)));
         store.awaitBackup();
 
         assertThat(restored(1)).isEqualTo("revision 1, 0 keys, leases [1], users [], roles []");
@@ -807,13 +803,7 @@ class ContinuousBackupTest {
             store.apply(put("k".repeat(10_000) + i, 0));
         }
         long bytes = store.engine.bytesUsed();
-        store.state.apply(
-                new Command.DeleteRange(DeleteRangeRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("k"))
-                        .setRangeEnd(ByteString.copyFromUtf8("l"))
-                        .build()),
-                store.state.appliedIndex() + 1,
-                1);
+        store.state.apply(new Command.DeleteRange(Requests.delete("k", "l")), store.state.appliedIndex() + 1, 1);
         assertThat(store.engine.bytesUsed())
                 .as("the engine has part of the revision")
                 .isNotEqualTo(bytes);
@@ -850,9 +840,7 @@ class ContinuousBackupTest {
     void listsTheLargestDeletesByPrefixAndTime() {
         store.apply(grant(1), put("/a/1", 1), put("/a/2", 1), put("/b/1", 0));
         store.apply(new Command.RevokeExpired(List.of(1L), 1));
-        store.apply(new Command.DeleteRange(DeleteRangeRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("/b/1"))
-                .build()));
+        store.apply(new Command.DeleteRange(Requests.delete("/b/1")));
         Instant last = Instant.ofEpochMilli(store.millis.get());
         store.awaitBackup();
 
@@ -922,8 +910,7 @@ class ContinuousBackupTest {
     }
 
     private static Command grant(long id) {
-        return new Command.LeaseGrant(
-                LeaseGrantRequest.newBuilder().setID(id).setTTL(60).build());
+        return new Command.LeaseGrant(Requests.grant(id, 60));
     }
 
     private static void flip(Path file, int offset) throws IOException {

@@ -2,16 +2,10 @@ package io.metastore.server.internal.features.backup.undo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
-import io.metastore.api.rpc.CompactionRequest;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseRevokeRequest;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.MetaStoreServer;
@@ -19,6 +13,8 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.internal.base.files.FileTrees;
 import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -55,8 +51,7 @@ class UndoTest {
         start("data", true);
         var leases = LeaseGrpc.newBlockingStub(channel);
         for (long id : List.of(1L, 2L)) {
-            leases.leaseGrant(
-                    LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+            leases.leaseGrant(Requests.grant(id, 600));
             write(put("d/lease" + id, "old", id));
         }
         for (String key : List.of("d/plain", "d/newer", "d/again", "d/late", "overwritten", "twice")) {
@@ -66,8 +61,7 @@ class UndoTest {
                 write(delete("d/"), put("overwritten", "bad", 1), put("twice", "bad", 0), put("created", "bad", 0));
         write(put("d/newer", "new", 0), put("twice", "new", 0), put("d/again", "new", 0));
         long compacted = write(delete("d/again"));
-        KVGrpc.newBlockingStub(channel)
-                .compact(CompactionRequest.newBuilder().setRevision(compacted).build());
+        KVGrpc.newBlockingStub(channel).compact(Requests.compact(compacted, false));
         leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(2).build());
         awaitBackup(compacted);
         stop();
@@ -128,8 +122,7 @@ class UndoTest {
         write(compacted ? put("b", "new", 0) : delete("b"));
         long last = write(put("b", "new", 0));
         if (compacted) {
-            KVGrpc.newBlockingStub(channel)
-                    .compact(CompactionRequest.newBuilder().setRevision(last).build());
+            KVGrpc.newBlockingStub(channel).compact(Requests.compact(last, false));
         }
 
         assertThat(undo(1, 3, "--apply")).contains("another history");
@@ -180,13 +173,7 @@ class UndoTest {
     }
 
     private List<String> contents() {
-        return KVGrpc.newBlockingStub(channel)
-                .range(RangeRequest.newBuilder()
-                        .setKey(bytes("a"))
-                        .setRangeEnd(bytes("z"))
-                        .build())
-                .getKvsList()
-                .stream()
+        return TestClient.of(channel).range("a", "z").getKvsList().stream()
                 .map(kv -> kv.getKey().toStringUtf8() + "=" + kv.getValue().toStringUtf8() + "@" + kv.getLease())
                 .toList();
     }
@@ -199,22 +186,10 @@ class UndoTest {
     }
 
     private static RequestOp put(String key, String value, long lease) {
-        return RequestOp.newBuilder()
-                .setRequestPut(PutRequest.newBuilder()
-                        .setKey(bytes(key))
-                        .setValue(bytes(value))
-                        .setLease(lease))
-                .build();
+        return Requests.op(Requests.put(key, value, lease));
     }
 
     private static RequestOp delete(String prefix) {
-        return RequestOp.newBuilder()
-                .setRequestDeleteRange(
-                        DeleteRangeRequest.newBuilder().setKey(bytes(prefix)).setRangeEnd(bytes(prefix + "~")))
-                .build();
-    }
-
-    private static ByteString bytes(String text) {
-        return ByteString.copyFromUtf8(text);
+        return Requests.op(Requests.delete(prefix, prefix + "~"));
     }
 }

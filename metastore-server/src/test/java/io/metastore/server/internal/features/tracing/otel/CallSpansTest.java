@@ -18,13 +18,9 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.MetadataUtils;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthGrpc;
-import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthenticateRequest;
-import io.metastore.api.rpc.CompactionRequest;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
@@ -37,11 +33,13 @@ import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchGrpc;
-import io.metastore.api.rpc.WatchRequest;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.OpenTelemetryTracing;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig;
+import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.SpanKind;
 import io.opentelemetry.api.trace.StatusCode;
@@ -58,6 +56,7 @@ import io.opentelemetry.sdk.trace.data.StatusData;
 import io.opentelemetry.sdk.trace.export.SimpleSpanProcessor;
 import io.opentelemetry.sdk.trace.export.SpanExporter;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -79,8 +78,7 @@ class CallSpansTest {
     private static final String CALLER = "00f067aa0ba902b7";
     private static final String SECRET = "s3cr3t";
     private static final ByteString KEY = copyFromUtf8("k");
-    private static final PutRequest PUT =
-            PutRequest.newBuilder().setKey(KEY).setValue(copyFromUtf8(SECRET)).build();
+    private static final PutRequest PUT = Requests.put(KEY, copyFromUtf8(SECRET));
     private static final List<SpanData> ENDED = new CopyOnWriteArrayList<>();
     private static final TracerProvider PROVIDER = SdkTracerProvider.builder()
             .addSpanProcessor(SimpleSpanProcessor.create(new Recorder()))
@@ -136,8 +134,7 @@ class CallSpansTest {
 
     @Test
     void leaseGrantIsTimedAsAWriteAndARangeAsARead() throws Exception {
-        LeaseGrpc.newBlockingStub(traced())
-                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(60).build());
+        TestClient.of(traced()).grant(0, 60);
         KVGrpc.newBlockingStub(traced())
                 .range(RangeRequest.newBuilder().setKey(KEY).build());
 
@@ -210,7 +207,7 @@ class CallSpansTest {
                         .build())
                 .getHeader()
                 .getRevision();
-        kv.compact(CompactionRequest.newBuilder().setRevision(revision).build());
+        kv.compact(Requests.compact(revision, false));
 
         assertThat(attributes(await("range")))
                 .isEqualTo(Map.of(
@@ -253,8 +250,7 @@ class CallSpansTest {
     @Test
     void leaseSpansNameTheGrantedLeaseAndRenewalsEndWhileTheStreamIsOpen() throws Exception {
         LeaseGrpc.LeaseBlockingStub leases = LeaseGrpc.newBlockingStub(traced());
-        long id = leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
-                .getID();
+        long id = leases.leaseGrant(Requests.grant(0, 600)).getID();
         ClientCall<?, ?> stream = open(
                 LeaseGrpc.getLeaseKeepAliveMethod(),
                 LeaseKeepAliveRequest.newBuilder().setID(id).build());
@@ -287,10 +283,7 @@ class CallSpansTest {
     void watchIsReportedAtOnceAndItsStreamEndsWithoutEvents() throws Exception {
         ClientCall<?, ?> stream = open(
                 WatchGrpc.getWatchMethod(),
-                WatchRequest.newBuilder()
-                        .setCreateRequest(
-                                WatchCreateRequest.newBuilder().setKey(KEY).setPrevKv(true))
-                        .build());
+                Requests.watch(WatchCreateRequest.newBuilder().setKey(KEY).setPrevKv(true)));
         assertThat(attributes(await("watch")))
                 .isEqualTo(Map.of(
                         "key",
@@ -368,12 +361,8 @@ class CallSpansTest {
                         .addSuccess(RequestOp.newBuilder().setRequestPut(PUT))
                         .build());
         AuthGrpc.AuthBlockingStub auth = AuthGrpc.newBlockingStub(caller);
-        auth.userAdd(
-                AuthUserAddRequest.newBuilder().setName("u").setPassword(SECRET).build());
-        assertThatThrownBy(() -> auth.authenticate(AuthenticateRequest.newBuilder()
-                        .setName("u")
-                        .setPassword(SECRET)
-                        .build()))
+        auth.userAdd(Requests.addUser("u", SECRET));
+        assertThatThrownBy(() -> auth.authenticate(Requests.authenticate("u", SECRET)))
                 .isInstanceOf(StatusRuntimeException.class);
 
         await("txn");
@@ -418,15 +407,14 @@ class CallSpansTest {
         return call;
     }
 
-    private SpanData await(String name) throws InterruptedException {
-        while (true) {
-            for (SpanData span : ENDED) {
-                if (span.getTraceId().equals(trace) && span.getName().equals(name)) {
-                    return span;
-                }
-            }
-            Thread.sleep(5);
-        }
+    private SpanData await(String name) throws Exception {
+        return Eventually.answer(
+                Duration.ofMinutes(1),
+                () -> ENDED.stream()
+                        .filter(span -> span.getTraceId().equals(trace)
+                                && span.getName().equals(name))
+                        .findFirst()
+                        .orElseThrow());
     }
 
     private static Map<String, Object> attributes(SpanData span) {

@@ -19,7 +19,6 @@ import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.rpc.HashKVRequest;
-import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.SnapshotRequest;
@@ -27,6 +26,8 @@ import io.metastore.api.rpc.SnapshotResponse;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import io.metastore.storage.backup.SnapshotStatus;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.engine.MemoryEngine;
@@ -264,10 +265,7 @@ class SnapshotStreamTest {
     private static StateMachine stateOf(int parts) {
         byte[] value = new byte[parts * PART_BYTES];
         new Random(1).nextBytes(value);
-        PutRequest put = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("k"))
-                .setValue(ByteString.copyFrom(value))
-                .build();
+        PutRequest put = Requests.put("k", value);
         StateMachine state = StateMachine.open(new MemoryEngine(), MvccConfig.DEFAULT);
         state.apply(new Command.Put(put), 1, 1);
         state.commit(1, 1);
@@ -319,10 +317,6 @@ class SnapshotStreamTest {
 
     /** Writes more data than the transport buffers. */
     private void put(String key) {
-        KVGrpc.newBlockingStub(member.channel())
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8(key))
-                        .setValue(ByteString.copyFrom(new byte[VALUE_BYTES]))
-                        .build());
+        TestClient.of(member.channel()).put(key, new byte[VALUE_BYTES]);
     }
 }

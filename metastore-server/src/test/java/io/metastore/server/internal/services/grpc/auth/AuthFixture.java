@@ -13,14 +13,9 @@ import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthRoleGrantPermissionRequest;
 import io.metastore.api.rpc.AuthRoleRevokePermissionRequest;
-import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthUserChangePasswordRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
-import io.metastore.api.rpc.AuthenticateRequest;
-import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.Permission;
-import io.metastore.api.rpc.PutRequest;
-import io.metastore.api.rpc.RangeRequest;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 
 /** A member with users: root, and alice, who may read and write [a,b) and read [r,s). */
@@ -77,10 +72,7 @@ public final class AuthFixture {
 
     public String token(String user, String password) {
         return AuthGrpc.newBlockingStub(channel)
-                .authenticate(AuthenticateRequest.newBuilder()
-                        .setName(user)
-                        .setPassword(password)
-                        .build())
+                .authenticate(Requests.authenticate(user, password))
                 .getToken();
     }
 
@@ -91,17 +83,11 @@ public final class AuthFixture {
     }
 
     public void addUser(String name, String password) {
-        var unused = auth().userAdd(AuthUserAddRequest.newBuilder()
-                .setName(name)
-                .setPassword(password)
-                .build());
+        auth().userAdd(Requests.addUser(name, password));
     }
 
     public void changePassword(String name, String password) {
-        var unused = auth().userChangePassword(AuthUserChangePasswordRequest.newBuilder()
-                .setName(name)
-                .setPassword(password)
-                .build());
+        auth().userChangePassword(Requests.changePassword(name, password));
     }
 
     void addRole(String name) {
@@ -110,10 +96,7 @@ public final class AuthFixture {
     }
 
     void grantRole(String user, String role) {
-        var unused = auth().userGrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser(user)
-                .setRole(role)
-                .build());
+        auth().userGrantRole(Requests.grantRole(user, role));
     }
 
     public void grant(String role, Permission.Type type, String key, String end) {
@@ -135,16 +118,11 @@ public final class AuthFixture {
     }
 
     public static long put(Channel channel, String key) {
-        return KVGrpc.newBlockingStub(channel)
-                .put(PutRequest.newBuilder().setKey(copyFromUtf8(key)).build())
-                .getHeader()
-                .getRevision();
+        return TestClient.of(channel).put(key);
     }
 
     public static long get(Channel channel, String key) {
-        return KVGrpc.newBlockingStub(channel)
-                .range(RangeRequest.newBuilder().setKey(copyFromUtf8(key)).build())
-                .getCount();
+        return TestClient.of(channel).get(key).getCount();
     }
 
     /** Returns the error code and text of a call, or "OK" if it succeeds. */

@@ -37,12 +37,10 @@ import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseKeepAliveResponse;
 import io.metastore.api.rpc.LeaseLeasesRequest;
 import io.metastore.api.rpc.LeaseRevokeRequest;
-import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.LockRequest;
 import io.metastore.api.rpc.MemberAddRequest;
 import io.metastore.api.rpc.Permission;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeStreamResponse;
 import io.metastore.api.rpc.UserAddOptions;
@@ -50,6 +48,7 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Requests;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -126,8 +125,7 @@ class AuthServiceTest {
     void memberAddValidatesUrlsBeforeCheckingAuth() {
         users.setUp().enable();
         ClusterGrpc.ClusterBlockingStub anonymousStub = ClusterGrpc.newBlockingStub(users.anonymous());
-        MemberAddRequest valid =
-                MemberAddRequest.newBuilder().addPeerURLs("http://127.0.0.1:1").build();
+        MemberAddRequest valid = Requests.addMember("http://127.0.0.1:1", false);
 
         assertThat(failure(() -> anonymousStub.memberAdd(MemberAddRequest.getDefaultInstance())))
                 .isEqualTo(errorText(EtcdError.MEMBER_BAD_URLS));
@@ -268,11 +266,7 @@ class AuthServiceTest {
         for (int i = 0; i < 100; i++) {
             put(alice, "a" + i);
         }
-        Iterator<RangeStreamResponse> parts = KVGrpc.newBlockingStub(alice)
-                .rangeStream(RangeRequest.newBuilder()
-                        .setKey(copyFromUtf8("a"))
-                        .setRangeEnd(copyFromUtf8("b"))
-                        .build());
+        Iterator<RangeStreamResponse> parts = KVGrpc.newBlockingStub(alice).rangeStream(Requests.range("a", "b"));
         assertThat(parts.next().getRangeResponse().getKvsCount()).isEqualTo(10);
 
         if (revoked) {
@@ -293,9 +287,7 @@ class AuthServiceTest {
                 CompletableFuture.runAsync(() -> IntStream.range(0, 150).forEach(i -> users.addRole("tenant" + i)));
 
         do {
-            long lease = leases.leaseGrant(
-                            LeaseGrantRequest.newBuilder().setTTL(600).build())
-                    .getID();
+            long lease = leases.leaseGrant(Requests.grant(0, 600)).getID();
             putWithLease(alice, "a1", lease);
             assertThat(get(alice, "a1")).isEqualTo(1);
             timeToLive(leases, lease, true);
@@ -352,8 +344,7 @@ class AuthServiceTest {
         LeaseGrpc.LeaseBlockingStub alice = LeaseGrpc.newBlockingStub(users.alice());
         LeaseGrpc.LeaseBlockingStub root = LeaseGrpc.newBlockingStub(users.root());
         for (long id = 1; id <= 2; id++) {
-            var granted = root.leaseGrant(
-                    LeaseGrantRequest.newBuilder().setID(id).setTTL(600).build());
+            var granted = root.leaseGrant(Requests.grant(id, 600));
             assertThat(granted.getID()).isEqualTo(id);
         }
         putWithLease(users.root(), "secret", 1);
@@ -384,16 +375,11 @@ class AuthServiceTest {
     }
 
     private static void putWithLease(Channel channel, String key, long lease) {
-        var unused = KVGrpc.newBlockingStub(channel)
-                .put(PutRequest.newBuilder()
-                        .setKey(copyFromUtf8(key))
-                        .setLease(lease)
-                        .build());
+        KVGrpc.newBlockingStub(channel).put(Requests.put(key, "", lease));
     }
 
     private static void timeToLive(LeaseGrpc.LeaseBlockingStub client, long id, boolean keys) {
-        var unused = client.leaseTimeToLive(
-                LeaseTimeToLiveRequest.newBuilder().setID(id).setKeys(keys).build());
+        client.leaseTimeToLive(Requests.timeToLive(id, keys));
     }
 
     private static String keepAlive(Channel channel, long id) throws Exception {
@@ -550,10 +536,7 @@ class AuthServiceTest {
         List<com.google.common.util.concurrent.ListenableFuture<?>> flood = new ArrayList<>();
         for (int i = 0; i < 200; i++) {
             flood.add(AuthGrpc.newFutureStub(users.anonymous())
-                    .authenticate(AuthenticateRequest.newBuilder()
-                            .setName("alice")
-                            .setPassword("wrong" + i)
-                            .build()));
+                    .authenticate(Requests.authenticate("alice", "wrong" + i)));
             assertThat(failure(() -> put(alice, "a1"))).isEqualTo("OK");
         }
         List<String> responses = new ArrayList<>();
@@ -578,10 +561,7 @@ class AuthServiceTest {
         member.close();
         start(StorageEngine.MEMORY, Map.of(Flag.BCRYPT_COST, "9"));
         users.setUp().enable();
-        AuthenticateRequest alice = AuthenticateRequest.newBuilder()
-                .setName("alice")
-                .setPassword(ALICE_PASSWORD)
-                .build();
+        AuthenticateRequest alice = Requests.authenticate("alice", ALICE_PASSWORD);
         List<com.google.common.util.concurrent.ListenableFuture<AuthenticateResponse>> logins = new ArrayList<>();
         for (int i = 0; i < 300; i++) {
             logins.add(AuthGrpc.newFutureStub(users.anonymous()).authenticate(alice));

@@ -7,9 +7,9 @@ import io.grpc.Context;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.UserAddOptions;
 import io.metastore.server.internal.base.auth.Passwords;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
@@ -64,10 +64,7 @@ class LoginsTest {
                         .setName("root")
                         .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
                         .build()),
-                new AuthChange.GrantRole(AuthUserGrantRoleRequest.newBuilder()
-                        .setUser("root")
-                        .setRole("root")
-                        .build()),
+                new AuthChange.GrantRole(Requests.grantRole("root", "root")),
                 new AuthChange.Enable())) {
             state.apply(new Command.ChangeAuth(change), 1, 1);
         }

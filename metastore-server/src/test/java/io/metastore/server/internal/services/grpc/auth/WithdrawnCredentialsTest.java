@@ -3,7 +3,6 @@ package io.metastore.server.internal.services.grpc.auth;
 import static io.metastore.server.internal.services.grpc.auth.AuthFixture.failure;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthGrpc;
@@ -11,7 +10,6 @@ import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
 import io.metastore.api.rpc.AuthUserListRequest;
 import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseLeasesRequest;
 import io.metastore.api.rpc.LeaseStatus;
@@ -21,6 +19,8 @@ import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.base.auth.Passwords;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
+import io.metastore.server.process.Requests;
+import io.metastore.server.process.TestClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -74,7 +74,7 @@ class WithdrawnCredentialsTest {
         users.changePassword("root", "new");
 
         assertThat(listUsers(users.as(old))).endsWith(OLD);
-        assertThat(failure(() -> grant(users.as(old)))).endsWith(OLD);
+        assertThat(failure(() -> TestClient.of(users.as(old)).grant(0, 600))).endsWith(OLD);
         String current = users.token("root", "new");
         member.close();
         start();
@@ -87,7 +87,7 @@ class WithdrawnCredentialsTest {
         Channel former = users.alice();
         var unused = users.auth()
                 .userDelete(AuthUserDeleteRequest.newBuilder().setName("alice").build());
-        assertThat(failure(() -> grant(former))).endsWith(OLD);
+        assertThat(failure(() -> TestClient.of(former).grant(0, 600))).endsWith(OLD);
 
         users.addUser("alice", AuthFixture.ALICE_PASSWORD);
         users.grantRole("alice", "root");
@@ -120,13 +120,9 @@ class WithdrawnCredentialsTest {
     @Test
     void onlyRootListsLeasesWithoutKeys() {
         Channel alice = users.alice();
-        long keyless = grant(users.root());
-        long own = grant(alice);
-        var unused = KVGrpc.newBlockingStub(alice)
-                .put(PutRequest.newBuilder()
-                        .setKey(ByteString.copyFromUtf8("a"))
-                        .setLease(own)
-                        .build());
+        long keyless = TestClient.of(users.root()).grant(0, 600);
+        long own = TestClient.of(alice).grant(0, 600);
+        KVGrpc.newBlockingStub(alice).put(Requests.put("a", "", own));
 
         assertThat(leases(alice)).containsExactly(own);
         assertThat(leases(users.root())).containsExactlyInAnyOrder(keyless, own);
@@ -142,18 +138,15 @@ class WithdrawnCredentialsTest {
     void keyThatIsAttachedDuringACallIsNotListedToATenant() {
         var alice = LeaseGrpc.newBlockingStub(users.alice());
         var root = KVGrpc.newBlockingStub(users.root());
-        long lease = grant(users.root());
-        PutRequest detach = PutRequest.newBuilder()
-                .setKey(ByteString.copyFromUtf8("private"))
-                .build();
+        long lease = TestClient.of(users.root()).grant(0, 600);
+        PutRequest detach = Requests.put("private");
         CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> {
             for (int i = 0; i < 200; i++) {
                 var unused =
                         root.put(i % 2 == 0 ? detach.toBuilder().setLease(lease).build() : detach);
             }
         });
-        var request =
-                LeaseTimeToLiveRequest.newBuilder().setID(lease).setKeys(true).build();
+        var request = Requests.timeToLive(lease, true);
 
         while (!writer.isDone()) {
             assertThat(failure(() -> assertThat(alice.leaseTimeToLive(request).getKeysList())
@@ -176,12 +169,6 @@ class WithdrawnCredentialsTest {
 
     private static String listUsers(Channel caller) {
         return failure(() -> AuthGrpc.newBlockingStub(caller).userList(AuthUserListRequest.getDefaultInstance()));
-    }
-
-    private static long grant(Channel caller) {
-        return LeaseGrpc.newBlockingStub(caller)
-                .leaseGrant(LeaseGrantRequest.newBuilder().setTTL(600).build())
-                .getID();
     }
 
     private static List<Long> leases(Channel caller) {

@@ -3,10 +3,9 @@ package io.metastore.server.internal.services.grpc.kv;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.mvcc.RangeQuery;
@@ -27,13 +26,7 @@ class RangeChunksTest {
 
     private void put(int keys, int valueBytes) {
         for (int i = 0; i < keys; i++) {
-            state.apply(
-                    new Command.Put(PutRequest.newBuilder()
-                            .setKey(copyFromUtf8("k%02d".formatted(i)))
-                            .setValue(ByteString.copyFrom(new byte[valueBytes]))
-                            .build()),
-                    i + 1,
-                    1);
+            state.apply(new Command.Put(Requests.put("k%02d".formatted(i), new byte[valueBytes])), i + 1, 1);
             state.commit(i + 1, 1);
         }
     }

@@ -3,13 +3,11 @@ package io.metastore.server.internal.services.grpc.kv;
 import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.server.internal.base.auth.NoTokens;
 import io.metastore.server.internal.base.memory.MemoryAccount;
@@ -24,6 +22,7 @@ import io.metastore.server.internal.services.grpc.wire.EncodedResponse;
 import io.metastore.server.internal.services.grpc.wire.Request;
 import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.server.internal.services.grpc.wire.ResponseHeaders;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
 import io.metastore.storage.state.Command;
@@ -128,13 +127,7 @@ class RangeStreamCallsTest {
     @BeforeEach
     void putKeys() {
         for (int i = 0; i < KEYS; i++) {
-            state.apply(
-                    new Command.Put(PutRequest.newBuilder()
-                            .setKey(copyFromUtf8("k" + i))
-                            .setValue(ByteString.copyFrom(new byte[VALUE_BYTES]))
-                            .build()),
-                    i + 1,
-                    1);
+            state.apply(new Command.Put(Requests.put("k" + i, new byte[VALUE_BYTES])), i + 1, 1);
             state.commit(i + 1, 1);
         }
     }

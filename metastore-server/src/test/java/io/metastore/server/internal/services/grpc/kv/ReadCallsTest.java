@@ -11,7 +11,6 @@ import io.grpc.Status;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.Compare;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.PutRequest;
@@ -40,6 +39,7 @@ import io.metastore.server.internal.services.grpc.wire.Request;
 import io.metastore.server.internal.services.grpc.wire.RequestMemory;
 import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.server.internal.services.grpc.wire.ResponseHeaders;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.engine.MemoryEngine;
@@ -154,10 +154,7 @@ class ReadCallsTest {
 
     @Test
     void largeReadWaitsUntilEarlierResponseIsRead() {
-        PutRequest put = PutRequest.newBuilder()
-                .setKey(copyFromUtf8("a"))
-                .setValue(copyFromUtf8("v".repeat(60_000)))
-                .build();
+        PutRequest put = Requests.put("a", "v".repeat(60_000));
         state.apply(new Command.Put(put), 1, 1).orThrow();
         state.commit(1, 1);
         RangeRequest range = RangeRequest.newBuilder()
@@ -182,13 +179,7 @@ class ReadCallsTest {
     @Test
     void runningScanStopsWhenItsCallIsCancelled() {
         for (int i = 0; i < 5000; i++) {
-            state.apply(
-                            new Command.Put(PutRequest.newBuilder()
-                                    .setKey(copyFromUtf8("k" + i))
-                                    .build()),
-                            1,
-                            1)
-                    .orThrow();
+            state.apply(new Command.Put(Requests.put("k" + i)), 1, 1).orThrow();
         }
         state.commit(1, 1);
         RangeRequest scan = RangeRequest.newBuilder()
@@ -219,23 +210,14 @@ class ReadCallsTest {
                 .setName("root")
                 .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
                 .build()));
-        change(new AuthChange.GrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser("root")
-                .setRole("root")
-                .build()));
+        change(new AuthChange.GrantRole(Requests.grantRole("root", "root")));
         change(new AuthChange.Enable());
     }
 
     @Test
     void queuedReadIsCheckedIfAuthWasEnabledMeanwhile() {
         user = "stranger";
-        var queued = sendRequest(
-                KVGrpc.getRangeMethod(),
-                reads::range,
-                RangeRequest.newBuilder()
-                        .setKey(copyFromUtf8("a"))
-                        .setSerializable(true)
-                        .build());
+        var queued = sendRequest(KVGrpc.getRangeMethod(), reads::range, Requests.get("a", true));
         enableAuth();
         runReaders();
 
@@ -250,17 +232,11 @@ class ReadCallsTest {
                 .setName("alice")
                 .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
                 .build()));
-        change(new AuthChange.GrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser("alice")
-                .setRole("root")
-                .build()));
+        change(new AuthChange.GrantRole(Requests.grantRole("alice", "root")));
         enableAuth();
         user = "alice";
         // A key that is not cached, so that the read waits for the pool.
-        RangeRequest range = RangeRequest.newBuilder()
-                .setKey(copyFromUtf8("a"))
-                .setSerializable(true)
-                .build();
+        RangeRequest range = Requests.get("a", true);
         TxnRequest txn = TxnRequest.newBuilder()
                 .addCompare(Compare.newBuilder().setKey(copyFromUtf8("a")))
                 .build();

@@ -16,8 +16,6 @@ import io.metastore.api.log.Capacity;
 import io.metastore.api.log.MemberProfile;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
-import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
@@ -27,7 +25,6 @@ import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.LeaseStatus;
 import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.LeaseTimeToLiveResponse;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.UserAddOptions;
 import io.metastore.server.internal.base.auth.NoTokens;
@@ -37,6 +34,7 @@ import io.metastore.server.internal.replication.lease.LeaseKeeper;
 import io.metastore.server.internal.services.grpc.auth.Access;
 import io.metastore.server.internal.services.grpc.auth.AccessCheck;
 import io.metastore.server.internal.services.grpc.wire.ResponseHeaders;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.cluster.FeatureLevel;
@@ -193,10 +191,7 @@ class LeaseServiceTest {
     }
 
     private void put(String key, long lease) {
-        submit(new Command.Put(PutRequest.newBuilder()
-                .setKey(com.google.protobuf.ByteString.copyFromUtf8(key))
-                .setLease(lease)
-                .build()));
+        submit(new Command.Put(Requests.put(key, "", lease)));
     }
 
     /** Enables auth. Later calls run as {@link #user}: root, or alice, who has no role. */
@@ -207,10 +202,7 @@ class LeaseServiceTest {
                     .setOptions(UserAddOptions.newBuilder().setNoPassword(true))
                     .build()));
         }
-        change(new AuthChange.GrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser("root")
-                .setRole("root")
-                .build()));
+        change(new AuthChange.GrantRole(Requests.grantRole("root", "root")));
         change(new AuthChange.Enable());
     }
 
@@ -228,8 +220,7 @@ class LeaseServiceTest {
     }
 
     private LeaseGrantResponse grant(long id, long ttl) {
-        return client.leaseGrant(
-                LeaseGrantRequest.newBuilder().setID(id).setTTL(ttl).build());
+        return client.leaseGrant(Requests.grant(id, ttl));
     }
 
     @ParameterizedTest
@@ -325,10 +316,7 @@ class LeaseServiceTest {
             put("k" + i, 5);
         }
 
-        assertThatThrownBy(() -> client.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                        .setID(5)
-                        .setKeys(true)
-                        .build()))
+        assertThatThrownBy(() -> client.leaseTimeToLive(Requests.timeToLive(5, true)))
                 .hasMessageContaining("RESOURCE_EXHAUSTED");
     }
 
@@ -358,18 +346,12 @@ class LeaseServiceTest {
         assertThat(client.leaseTimeToLive(
                         LeaseTimeToLiveRequest.newBuilder().setID(5).build()))
                 .isEqualTo(withoutKeys);
-        assertThat(client.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                        .setID(5)
-                        .setKeys(true)
-                        .build()))
+        assertThat(client.leaseTimeToLive(Requests.timeToLive(5, true)))
                 .isEqualTo(withoutKeys.toBuilder()
                         .addKeys(com.google.protobuf.ByteString.copyFromUtf8("a"))
                         .addKeys(com.google.protobuf.ByteString.copyFromUtf8("b"))
                         .build());
-        assertThat(client.leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                        .setID(77)
-                        .setKeys(true)
-                        .build()))
+        assertThat(client.leaseTimeToLive(Requests.timeToLive(77, true)))
                 .isEqualTo(LeaseTimeToLiveResponse.newBuilder()
                         .setHeader(header(3))
                         .setID(77)
@@ -383,11 +365,7 @@ class LeaseServiceTest {
         enableAuth();
         Deque<Runnable> waiting = new ArrayDeque<>();
         readers = task -> waiting.add(task);
-        var reply = LeaseGrpc.newFutureStub(channel)
-                .leaseTimeToLive(LeaseTimeToLiveRequest.newBuilder()
-                        .setID(5)
-                        .setKeys(true)
-                        .build());
+        var reply = LeaseGrpc.newFutureStub(channel).leaseTimeToLive(Requests.timeToLive(5, true));
         waiting.remove().run(); // checks alice's permission
 
         AuthChange role = new AuthChange.AddRole(
@@ -500,8 +478,7 @@ class LeaseServiceTest {
     @Test
     void fullReadQueueRejectsWithTooManyRequests() {
         grant(5, 60);
-        LeaseTimeToLiveRequest withKeys =
-                LeaseTimeToLiveRequest.newBuilder().setID(5).setKeys(true).build();
+        LeaseTimeToLiveRequest withKeys = Requests.timeToLive(5, true);
         readers = task -> {
             throw new RejectedExecutionException("full");
         };

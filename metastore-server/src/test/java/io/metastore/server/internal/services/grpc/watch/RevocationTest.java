@@ -16,11 +16,11 @@ import io.metastore.api.rpc.AuthRoleRevokePermissionRequest;
 import io.metastore.api.rpc.AuthUserAddRequest;
 import io.metastore.api.rpc.AuthUserChangePasswordRequest;
 import io.metastore.api.rpc.AuthUserDeleteRequest;
-import io.metastore.api.rpc.AuthUserGrantRoleRequest;
 import io.metastore.api.rpc.AuthUserRevokeRoleRequest;
 import io.metastore.api.rpc.Permission;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchResponse;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.auth.AuthChange;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -535,10 +535,7 @@ class RevocationTest {
     }
 
     private static AuthChange grantRole(String user, String role) {
-        return new AuthChange.GrantRole(AuthUserGrantRoleRequest.newBuilder()
-                .setUser(user)
-                .setRole(role)
-                .build());
+        return new AuthChange.GrantRole(Requests.grantRole(user, role));
     }
 
     private static AuthChange grant(String key, Permission.Type type) {

@@ -10,7 +10,6 @@ import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.grpc.stub.MetadataUtils;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.server.internal.base.auth.SimpleTokens;
 import io.metastore.server.internal.base.memory.MemoryAccount;
@@ -18,6 +17,7 @@ import io.metastore.server.internal.replication.LoopContext;
 import io.metastore.server.internal.services.grpc.auth.Access;
 import io.metastore.server.internal.services.grpc.interceptor.LeaderMonitor;
 import io.metastore.server.internal.services.grpc.wire.ResponseHeaders;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.auth.AuthChange;
 import io.metastore.storage.auth.AuthListener;
 import io.metastore.storage.auth.AuthState;
@@ -100,10 +100,7 @@ final class SteppedMember implements AutoCloseable {
 
     /** Adds a put to the open batch. */
     void put(String key, String value) {
-        apply(new Command.Put(PutRequest.newBuilder()
-                .setKey(copyFromUtf8(key))
-                .setValue(copyFromUtf8(value))
-                .build()));
+        apply(new Command.Put(Requests.put(key, value)));
     }
 
     /** Adds a transaction whose revision is too large for the inbox and for one slice of history. */

@@ -22,6 +22,7 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.internal.services.grpc.interceptor.CallChecks;
+import io.metastore.server.process.Eventually;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -57,11 +58,7 @@ class WatchServiceTest {
     }
 
     private static void eventually(BooleanSupplier condition) {
-        long deadline = System.nanoTime() + Duration.ofSeconds(20).toNanos();
-        while (!condition.getAsBoolean()) {
-            assertThat(System.nanoTime()).as("in time").isLessThan(deadline);
-            Thread.onSpinWait();
-        }
+        Eventually.await(Duration.ofSeconds(20), () -> "the condition", condition::getAsBoolean);
     }
 
     @ParameterizedTest(name = "over the network: {0}")

@@ -17,8 +17,6 @@ import io.grpc.netty.InternalNettyServerCredentials;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ClientCalls;
-import io.metastore.api.rpc.KVGrpc;
-import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.base.metrics.Scrape;
 import io.metastore.server.internal.net.transport.GrpcNegotiation;
@@ -26,6 +24,7 @@ import io.metastore.server.internal.net.transport.ProtocolDetector;
 import io.metastore.server.internal.net.transport.RejectedConnections;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
 import io.metastore.server.internal.services.grpc.watch.WatchCall;
+import io.metastore.server.process.TestClient;
 import io.metastore.storage.mvcc.ResponseBody;
 import java.io.IOException;
 import java.io.InputStream;
@@ -207,10 +206,7 @@ class ResponseBatchTest {
                     assertThat(call.next().getCreated()).isTrue();
                 }
                 Scrape before = Scrape.of(endpoint);
-                KVGrpc.newBlockingStub(channel)
-                        .put(PutRequest.newBuilder()
-                                .setKey(ByteString.copyFromUtf8("a"))
-                                .build());
+                TestClient.of(channel).put("a");
                 Set<Long> notified = new HashSet<>();
                 for (int i = 0; i < watches; i++) {
                     notified.add(call.next().getWatchId());

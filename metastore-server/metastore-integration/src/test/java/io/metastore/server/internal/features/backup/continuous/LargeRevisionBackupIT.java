@@ -2,10 +2,9 @@ package io.metastore.server.internal.features.backup.continuous;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.google.protobuf.ByteString;
-import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Program;
+import io.metastore.server.process.Requests;
 import io.metastore.storage.engine.EngineConfig;
 import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.state.Command;
@@ -41,12 +40,7 @@ class LargeRevisionBackupIT {
             }
             store.startBackup();
             store.awaitBackup();
-            store.apply(
-                    new Command.DeleteRange(DeleteRangeRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("k"))
-                            .setRangeEnd(ByteString.copyFromUtf8("l"))
-                            .build()),
-                    BackedUpStore.put("later", 0));
+            store.apply(new Command.DeleteRange(Requests.delete("k", "l")), BackedUpStore.put("later", 0));
             store.awaitBackup();
         }
 

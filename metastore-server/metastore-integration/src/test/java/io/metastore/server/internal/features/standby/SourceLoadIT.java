@@ -7,6 +7,7 @@ import io.metastore.api.rpc.AlarmRequest;
 import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.server.config.Flag;
+import io.metastore.server.internal.features.standby.source.Source;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.ProcessCluster;
@@ -32,6 +33,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Counts, in etcd's own metrics, the calls of a standby that would block etcd's writes. */
 @Timeout(300)
 class SourceLoadIT {
+    /** The most revisions that a standby replays instead of loading a snapshot. */
+    private static final long MAX_BACKLOG = 5_000;
+
     private static final String EVENTS = "etcd_debugging_mvcc_events_total";
     private static final String SNAPSHOTS = "grpc_server_started_total{grpc_method=\"Snapshot\"";
     private static final String HASHES = "grpc_server_started_total{grpc_method=\"HashKV\"";
@@ -77,7 +81,7 @@ class SourceLoadIT {
         double events = metric(EVENTS);
 
         standby.close();
-        LongStream.rangeClosed(0, Backlog.MAX_REVISIONS).parallel().forEach(i -> theirs.put("k" + i % 10, "v"));
+        LongStream.rangeClosed(0, MAX_BACKLOG).parallel().forEach(i -> theirs.put("k" + i % 10, "v"));
         follow();
 
         assertThat(metric(EVENTS)).isEqualTo(events);

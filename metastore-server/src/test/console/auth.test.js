@@ -114,6 +114,22 @@ test("an edit survives the end of its token and is audited", async (t) => {
   );
 });
 
+test("over TLS with a client certificate, a user watches and edits a key", async (t) => {
+  await member.put("/team/a/tls", "first");
+  const page = await open(t, member, "watch?key=/team/a/tls");
+  assert.match(page.url(), /^https:/);
+  await logIn(page, "alice", PASSWORD);
+  await expectText(page, "Live");
+  await member.put("/team/a/tls", "second");
+  await page.getByRole("link", { name: "/team/a/tls" }).click();
+  await click(page, "Edit");
+  await fill(page, "Value", "third");
+  await submit(page, "Save");
+  await page.getByRole("link", { name: "Watch" }).click();
+  await expectText(page, "2 received");
+  assert.deepEqual(await page.locator("td > code").allTextContents(), ["third", "second"]);
+});
+
 test("a browser without a client certificate gets no page", async (t) => {
   const stranger = await browser.newContext({ ignoreHTTPSErrors: true });
   t.after(() => stranger.close());
@@ -175,4 +191,20 @@ test("a logout that fails says that the token may be valid", async (t) => {
   await page.route("**/api/logout", (route) => route.abort());
   await click(page, "Log out");
   await expectText(page.getByRole("dialog"), "members may accept it until it expires");
+});
+
+// This test is the last one, because it leaves auth disabled.
+test("disabling auth removes the user from the page, and keeps the draft", async (t) => {
+  const page = await open(t, member, "keys?key=/team/a/config");
+  await logIn(page, "alice", PASSWORD);
+  await click(page, "Edit");
+  await fill(page, "Value", "without auth");
+  await member.call("auth/disable");
+  await expectText(page, "Auth disabled");
+  assert.doesNotMatch(await page.locator("header").textContent(), /alice|Log out/);
+  assert.equal(await page.evaluate("sessionStorage.getItem('metastore-token')"), "");
+  await expectText(page, "vault/");
+  assert.match(page.url(), /config$/);
+  await submit(page, "Save");
+  assert.equal((await member.get("/team/a/config")).value, base64("without auth"));
 });

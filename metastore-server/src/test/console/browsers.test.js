@@ -9,6 +9,7 @@ import {
   launchFirefox,
   logIn,
   newWindow,
+  objectsToLeaving,
   open,
   submit,
 } from "./support/browser.js";
@@ -91,9 +92,6 @@ const textsOf = (page, selector) => page.locator(selector).allTextContents();
 const expectTexts = (page, selector, texts) =>
   eventually(async () => assert.deepEqual(await textsOf(page, selector), texts));
 
-/** Whether the page would make the browser ask "Leave site?". */
-const objectsToLeaving = (page) => page.evaluate("!dispatchEvent(new Event('beforeunload', { cancelable: true }))");
-
 /** Goes Back, and waits until the page has been built anew. */
 async function goBack(page) {
   await page.evaluate(`new Promise((resolve) => {
@@ -157,7 +155,20 @@ describe("without auth", () => {
     assert.equal(await member.get(key), undefined);
   });
 
-  testInEachBrowser("each lock names its holder, until it is released", async (t, openTab, name) => {
+  testInEachBrowser("invisible characters open as text, which is saved as typed", async (t, openTab, name) => {
+    const key = `/typed/${name}`;
+    const original = "⚠️ \x1b[1m\u00a0\u2028 maintenance";
+    await member.put(key, original);
+    const page = await openTab(t, `keys?key=${key}`);
+    await click(page, "Edit");
+    await expectText(page.getByRole("dialog"), "The text has invisible characters");
+    await page.keyboard.press("Control+End");
+    await page.keyboard.type(String.raw`\\x`);
+    await submit(page, "Save");
+    assert.equal((await member.get(key)).value, base64(original + String.raw`\\x`));
+  });
+
+  testInEachBrowser("each queue marks its oldest key, until it is deleted", async (t, openTab, name) => {
     const prefix = `/locks/${name}/`;
     const [x, y, z] = name === "Chromium" ? ["c1", "c2", "c3"] : ["f1", "f2", "f3"];
     for (const id of [x, y, z]) await member.call("lease/grant", { ID: parseInt(id, 16), TTL: 600 });
@@ -177,22 +188,22 @@ describe("without auth", () => {
         selector,
         keys.map((key) => prefix + key),
       );
-    const [all, holders] = ["[role=treeitem] code", '[role=treeitem]:has(.badge:text-is("Holder")) code'];
+    const [all, oldest] = ["[role=treeitem] code", '[role=treeitem]:has(.badge:text-is("Oldest")) code'];
     await page.getByTitle(`${prefix}c/${x}`).waitFor();
-    assert.deepEqual(await textsOf(page, "[role=tree] .badge"), ["Holder", "Holder", "Holder"]);
+    assert.deepEqual(await textsOf(page, "[role=tree] .badge"), ["Oldest", "Oldest", "Oldest"]);
     await expectKeys(all, `a/${y}`, `a/${x}`, `b/${z}`, `b/${x}`, `c/${x}`);
-    await expectKeys(holders, `a/${y}`, `b/${z}`, `c/${x}`);
+    await expectKeys(oldest, `a/${y}`, `b/${z}`, `c/${x}`);
 
     // A client that locks again has the same key, at the end of the queue.
     await member.delete(`${prefix}a/${y}`);
     await enqueue("a", y);
     await member.delete(`${prefix}c/${x}`);
-    await expectKeys(holders, `a/${x}`, `b/${z}`);
+    await expectKeys(oldest, `a/${x}`, `b/${z}`);
 
     await fill(page, "Prefix", `${prefix}b/${x}`);
     await click(page, "List");
     await expectKeys(all, `b/${x}`);
-    assert.deepEqual(await textsOf(page, holders), [], "the only listed key is a waiter's");
+    assert.deepEqual(await textsOf(page, oldest), [], "the only listed key is a waiter's");
   });
 
   testInEachBrowser("a lease's keys are found by each form of its ID", async (t, openTab, name) => {
@@ -265,8 +276,27 @@ test("auth is enabled", async (t) => {
       await expectText(page, "Start a watch");
     };
   });
+  const editing = await open(t, member, "watch?key=/vault/payroll&from=1");
+  await editing.getByRole("link", { name: "/vault/payroll" }).click();
+  await click(editing, "Edit");
+  await fill(editing, "Value", "classified draft");
   await enableAuth();
   await check(t, "an open page loses its keys and its badge");
+
+  await t.test("only the root role gets the draft and the earlier pages", async () => {
+    await expectLoginPrompt(editing);
+    await logIn(editing, "tenant", PASSWORD);
+    await expectText(editing, "team/");
+    await assertShowsNoSecret(editing);
+    assert.equal(await objectsToLeaving(editing), false);
+    await goBack(editing);
+    await expectText(editing, "Start a watch");
+    await assertShowsNoSecret(editing);
+    await click(editing, "Log out");
+    await logIn(editing, "admin", PASSWORD);
+    await submit(editing, "Save");
+    assert.equal((await member.get("/vault/payroll")).value, base64("classified draft"));
+  });
 });
 
 describe("with auth", () => {

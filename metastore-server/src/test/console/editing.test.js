@@ -60,6 +60,64 @@ test("text that is typed during a slow save stays in the editor", async (t) => {
   await assertStored("slow", "sent, and more");
 });
 
+test("the editor saves text as typed, and says what the other modes do", async (t) => {
+  await member.put("banner", '{"banner":"⚠️ maintenance"}');
+  const page = await open(t, member, "keys?key=banner");
+  const dialog = page.getByRole("dialog");
+  await click(page, "Edit");
+  await expectText(dialog, "The text has invisible characters, which Escaped shows.");
+  await screenshot(page, "editor-text");
+  const typed = String.raw`{"dir":"C:\\temp"}`;
+  await fill(page, "Value", typed);
+  await expectNoText(dialog, "invisible characters");
+  await click(dialog, "Hex");
+  await expectText(dialog, "Each pair of hex digits is saved as one byte");
+  await click(dialog, "Text");
+  await submit(page, "Save");
+  await assertStored("banner", typed);
+
+  await click(page, "New key");
+  await fill(page, "Key", String.raw`C:\\temp`);
+  await expectText(dialog, String.raw`In a key, \\ is saved as one backslash`);
+  await click(dialog, "Escaped");
+  await expectText(dialog, /^\\\\ is saved as one backslash/);
+  await screenshot(page, "editor-escaped");
+  await answer(page, true, () => click(page, "Cancel"));
+});
+
+/** Clicks the dialog's button, and returns the route of its write, which has not reached the member. */
+async function holdWrite(page, name) {
+  const { promise, resolve } = Promise.withResolvers();
+  await page.route("**/v3/kv/txn", (route) => resolve(route), { times: 1 });
+  await click(page.getByRole("dialog"), name);
+  return promise;
+}
+
+test("Cancel says that a sent write may still apply, and shows its outcome", async (t) => {
+  const page = await edit(t, "sent", "mine");
+  const save = await holdWrite(page, "Save");
+  assert.match(await answer(page, true, () => click(page, "Cancel")), /may still be applied/);
+  await expectText(page, "sent: Your change had already been sent, and may still be applied.");
+  await screenshot(page, "in-flight");
+  await save.continue();
+  await expectText(page, "sent: Your change had already been sent, and was applied.");
+  await assertStored("sent", "mine");
+  await expectText(page, "Version 2, compared with version 1");
+
+  await click(page, "Delete");
+  const deletion = await holdWrite(page, "Delete");
+  await submit(page, "Cancel");
+  await expectText(page, "may still be applied");
+  await page.getByRole("link", { name: "Leases" }).click();
+  const revision = await member.put("sent", "theirs");
+  await deletion.continue();
+  await expectText(page, `sent: Conflict: the key was written at revision ${revision}. Your change was not applied.`);
+  await screenshot(page, "late-outcomes");
+  await page.getByRole("button", { name: "Dismiss" }).first().click();
+  await click(page, "Dismiss");
+  await expectNoText(page, "Your change");
+});
+
 test("repeating a save or a deletion whose response was lost succeeds", async (t) => {
   const page = await edit(t, "lost", "mine");
   await loseResponse(page);

@@ -86,6 +86,7 @@ test("an edit keeps the BOM, CRLF, large numbers and the lease", async (t) => {
   await member.put("windows", value, ID);
   const page = await openKey(t, "windows");
   await click(page, "Edit");
+  await expectText(page, "The value keeps its byte order mark and CRLF line endings.");
   for (const key of ["Control+End", "Enter"]) await page.keyboard.press(key);
   await submit(page, "Save");
   await assertStored("windows", `${value}\r\n`);
@@ -280,6 +281,7 @@ test("invisible characters in a value are shown, and survive an edit", async (t)
   assert.equal(await page.locator("del mark").count(), 0);
   await screenshot(page, "invisible");
   await click(page, "Edit");
+  await click(page, "Escaped");
   assert.equal(await page.getByLabel("Value", { exact: true }).inputValue(), `{"pay":"${escaped}"}`);
   await fill(page, "Value", `{"pay":"${escaped}0"}`);
   await submit(page, "Save");
@@ -296,16 +298,60 @@ test("names that differ only in spaces look different", async (t) => {
   assert.deepEqual(await namesInTree(page, 3), ["\\x20a", "a", "a\\x20", "a\\x20\\x20b", "a b"]);
 });
 
-test("a lock lists its holder first, also among more than a page of waiters", async (t) => {
+test("a queue lists its oldest key first, also among more than a page of waiters", async (t) => {
   const ids = Array.from({ length: 102 }, (_, i) => 0xfff - i);
   await Promise.all(ids.map((ID) => member.call("lease/grant", { ID, TTL: 600 })));
   const names = ids.map((id) => id.toString(16));
   for (const name of names) await member.put(`/mutex/${name}`, "", parseInt(name, 16));
   await member.put("/mutex/about", "");
   const page = await openKey(t, `/mutex/${names[0]}`);
-  await expectText(page.getByRole("treeitem", { selected: true }), "Holder");
+  await expectText(page.getByRole("treeitem", { selected: true }), "Oldest");
   assert.deepEqual(await namesInTree(page, 3), [...names, "about"]);
   await screenshot(page, "lock");
+});
+
+test("the tree, a search and a key's page mark a key only if no nested key is older", async (t) => {
+  const [inner, outer, waiter] = ["/nested/z/e1", "/nested/e2", "/nested/e3"];
+  for (const key of [inner, outer, waiter]) {
+    const { ID } = await member.call("lease/grant", { ID: parseInt(key.slice(-2), 16), TTL: 600 });
+    await member.put(key, "", ID);
+  }
+  const marked = (page, item) => page.locator(`${item}:has(.badge:text-is("Oldest")) code`).allTextContents();
+  const tree = await openKey(t, inner);
+  await tree.getByRole("treeitem", { selected: true }).waitFor();
+  assert.deepEqual(await marked(tree, "[role=treeitem]"), ["e1"]);
+  const markOfKey = (page) => page.locator("h2 + span").getByText("Oldest");
+  assert.equal(await markOfKey(tree).getAttribute("title"), "You can read no older key under /nested/z/");
+  await screenshot(tree, "oldest");
+
+  const search = await open(t, member, `keys?search=nested&key=${outer}`);
+  await expectText(search.getByRole("listitem").filter({ hasText: inner }), "Oldest");
+  assert.deepEqual(await marked(search, "li"), [inner]);
+  await expectText(search, "Created at revision");
+  assert.equal(await markOfKey(search).count(), 0);
+
+  await member.delete(inner);
+  await expectText(tree.getByTitle(outer), "Oldest");
+  await expectText(search.getByRole("listitem").filter({ hasText: outer }), "Oldest");
+  await markOfKey(search).waitFor();
+  assert.deepEqual(await marked(search, "li"), [outer]);
+  await screenshot(search, "oldest-match");
+});
+
+test("a space at either end of a search or a prefix is pointed out", async (t) => {
+  await member.put("/padded/key", "");
+  const page = await open(t, member, "keys?search=padded+");
+  await expectText(page, "Search ends with a space");
+  await expectText(page, "Done: 0 found");
+  await screenshot(page, "space");
+  await fill(page, "Search", "padded");
+  await click(page, "List");
+  await expectText(page, "Done: 1 found");
+  assert.equal(await page.getByText("with a space").count(), 0);
+  await fill(page, "Search", "");
+  await fill(page, "Prefix", " /padded/");
+  await click(page, "List");
+  await expectText(page, "Prefix begins with a space");
 });
 
 test("Back and a reload keep the search", async (t) => {
@@ -356,13 +402,14 @@ test("a bad parameter in the URL leaves the form to correct it", async (t) => {
     ["leases?id=xyz", "A lease ID has up to 16 hex digits", "Lease ID", "Search", "Expires in"],
     ["watch?prefix=&from=x", "A revision has up to 18 decimal digits", "From revision", "Start", "Live"],
     ["watch?key=\\q", "Invalid escape", "Key", "Start", "Live"],
+    ["watch?key=", "Enter a key, or choose Prefix", "Key", "Start", "Live"],
     ["keys?prefix=\\q", "Invalid escape", "Prefix", "List", "sum/"],
     ["keys?key=\\q", "Invalid escape", "Prefix", "List", "sum/"],
   ]) {
     await t.test(hash, async (t) => {
       const page = await open(t, member, hash);
       await expectText(page.getByRole("alert"), error);
-      await fill(page, label, label === "Prefix" ? "/s" : "");
+      await fill(page, label, ["Prefix", "Key"].includes(label) ? "/s" : "");
       await click(page, action);
       await expectText(page, result);
     });

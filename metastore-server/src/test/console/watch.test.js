@@ -1,18 +1,18 @@
 import assert from "node:assert/strict";
 import { after, before, test } from "node:test";
-import { click, expectText, fill, open, screenshot, submit } from "./support/browser.js";
-import { Member } from "./support/member.js";
+import { answer, click, expectText, fill, objectsToLeaving, open, screenshot, submit } from "./support/browser.js";
+import { eventually, Member } from "./support/member.js";
 
 const FLAGS = ["--enable-console", "--max-txn-ops=6000"];
 const member = await Member.create();
 before(() => member.start(FLAGS));
 after(() => member.destroy());
 
-async function watchPrefix(t, prefix) {
+async function watchPrefix(t, prefix, state = "Live") {
   const page = await open(t, member, "watch");
   await fill(page, "Key", prefix);
   await click(page, "Start");
-  await expectText(page, "Live");
+  await expectText(page, state);
   return page;
 }
 
@@ -86,6 +86,22 @@ test("a watch runs on while another page is open, until it is stopped", async (t
   await expectText(page, "3 received");
 });
 
+test("the log names what it watches, and a reload on another page asks before it ends the watch", async (t) => {
+  const page = await watchPrefix(t, "/named/ ");
+  await fill(page, "Key", "/other/");
+  await page.getByRole("heading", { name: String.raw`Prefix /named/\x20` }).waitFor();
+  await expectText(page, "Key ends with a space");
+  assert.equal(await objectsToLeaving(page), false, "the Watch page continues after a reload");
+  await page.getByRole("link", { name: "Leases" }).click();
+  await expectText(page, "No leases to show");
+  await answer(page, false, () => page.evaluate("location.reload()"));
+  await page.getByRole("link", { name: "Watch" }).click();
+  await click(page, "Stop");
+  await page.getByRole("link", { name: "Leases" }).click();
+  await expectText(page, "No leases to show");
+  assert.equal(await objectsToLeaving(page), false, "the watch is stopped");
+});
+
 test("compacted revisions appear as a gap, and the watch goes on", async (t) => {
   const revision = await compactPastOtherWrites();
   await member.put("/gap/after", "");
@@ -127,12 +143,29 @@ test("a full log offers its dropped events again, and then waits for the user", 
   assert.deepEqual(await shownKeys(page), ["/flood/last"]);
 });
 
-test("seven tabs watch over HTTP/1.1 while another shows a healthy member", async (t) => {
+test("of seven tabs that watch over HTTP/1.1 four say that they poll, and another shows a healthy member", async (t) => {
   const tabs = [];
-  for (let i = 0; i < 7; i++) tabs.push(await watchPrefix(t, "/tabs/"));
+  for (let i = 0; i < 7; i++) tabs.push(await watchPrefix(t, "/tabs/", /^(Live|Polling)$/));
   await expectText(await open(t, member), "no alarms");
   await member.put("/tabs/news", "");
   for (const tab of tabs) await expectText(tab, "1 received");
+
+  /** Waits until three tabs stream and the others poll. Returns one of each. */
+  const settle = () =>
+    eventually(async () => {
+      const states = await Promise.all(tabs.map((tab) => tab.getByRole("status").textContent()));
+      assert.deepEqual(
+        states.toSorted(),
+        tabs.map((_, i) => (i < 3 ? "Live" : "Polling")),
+      );
+      return ["Live", "Polling"].map((state) => tabs[states.indexOf(state)]);
+    });
+  const [streaming, polling] = await settle();
+  await expectText(polling, "can lose events to a compaction");
+  await screenshot(polling, "polling");
+  await streaming.goto("about:blank");
+  tabs.splice(tabs.indexOf(streaming), 1);
+  await settle();
 });
 
 test("a frozen member makes the pages stale, and the watch outlives a restart", async (t) => {
@@ -150,4 +183,28 @@ test("a frozen member makes the pages stale, and the watch outlives a restart", 
   await member.put("/restart/after", "");
   await expectText(page, "/restart/after");
   await expectText(page.getByRole("status"), "Live");
+});
+
+test("revisions that a recovery has skipped are not called compacted", async (t) => {
+  const last = Number(await member.put("/skipped", "before"));
+  await member.kill();
+  await member.start([...FLAGS, "--force-new-cluster"]); // This skips revisions as a restore does, in one process.
+  const next = await member.put("/skipped", "after");
+  const page = await open(t, member, `watch?key=/skipped&from=${last + 5}`);
+  await expectText(page, `Gap: revisions ${last + 5} to ${next - 2} were skipped by a restore or a force`);
+  await expectText(page, "1 received");
+  await screenshot(page, "skipped");
+
+  await page.getByRole("link", { name: "/skipped" }).click();
+  await fill(page, "Up to revision", String(last + 5));
+  await click(page, "Show");
+  const history = page.getByRole("region", { name: "History" });
+  await expectText(history, `revisions ${last + 1} to ${next - 2} were skipped`);
+  assert.deepEqual(await history.locator("pre").allTextContents(), ["before"]);
+  await screenshot(page, "skipped-history");
+
+  await member.call("kv/compaction", { revision: next });
+  await page.evaluate(`location.hash = "watch?key=/skipped&from=${last}"`);
+  await submit(page, "Replace");
+  await expectText(page, `revisions ${last} to ${next - 1} were compacted or skipped`);
 });

@@ -13,7 +13,7 @@ function findOnPath(...names) {
 }
 
 /**
- * This channel drives a stock Firefox, through WebDriver BiDi. It holds Playwright back: version 1.65 sends
+ * This channel drives a stock Firefox, through WebDriver BiDi. It holds Playwright back: versions 1.65 and 1.66 send
  * `emulation.setMediaFeaturesOverride`, which Firefox ESR 153 rejects.
  */
 export const launchFirefox = () =>
@@ -143,10 +143,15 @@ export async function logIn(page, user, password) {
   await expectNoText(page, "Log in to MetaStore");
 }
 
-/** Runs the action, and fails unless the browser asks for a confirmation. */
+/** Whether the page would make the browser ask "Leave site?". */
+export const objectsToLeaving = (page) =>
+  page.evaluate("!dispatchEvent(new Event('beforeunload', { cancelable: true }))");
+
+/** Runs the action, and fails unless the browser asks for a confirmation. Returns the question. */
 export async function answer(page, accept, action) {
-  const answered = page.waitForEvent("dialog").then((dialog) => (accept ? dialog.accept() : dialog.dismiss()));
-  await Promise.all([answered, action()]);
+  const asked = page.waitForEvent("dialog");
+  await Promise.all([asked.then((dialog) => (accept ? dialog.accept() : dialog.dismiss())), action()]);
+  return (await asked).message();
 }
 
 /** Fails if the page is wider than a phone. With SCREENSHOTS set, it also saves the page in both sizes and themes. */

@@ -98,6 +98,7 @@ final class Queries {
             case "search-deleted" -> completedFuture(searchDeleted(arguments, viewer));
             case "key" -> completedFuture(keyInfo(arguments.key("key"), arguments.int64("revision"), viewer));
             case "exist" -> completedFuture(exist(arguments.keys("keys"), viewer));
+            case "skips" -> completedFuture(replica.state().store().gaps());
             case "leases" -> leases.list(arguments.int64("from"), lowerCase(arguments.key("text")), viewer);
             case "lease-keys" -> completedFuture(leases.keys(arguments.int64("id"), arguments.key("from"), viewer));
             case "traffic" -> completedFuture(TrafficQuery.read(traffic, viewer));

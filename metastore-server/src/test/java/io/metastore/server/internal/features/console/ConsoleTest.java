@@ -174,6 +174,7 @@ class ConsoleTest {
                 "search-deleted",
                 "exist",
                 "key",
+                "skips",
                 "leases",
                 "lease-keys",
                 "traffic")) {

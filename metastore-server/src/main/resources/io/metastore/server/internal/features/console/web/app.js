@@ -9,6 +9,7 @@ import { trafficPage } from "./pages/traffic.js";
 import { hideWatch, isWatching, resumeWatch, watchPage } from "./pages/watch.js";
 import { closePageDialogs, hideDrafts, showDrafts } from "./ui/dialog.js";
 import { badge, button, h, row } from "./ui/dom.js";
+import { lateOutcomes } from "./ui/late-outcome.js";
 import { logIn } from "./ui/login.js";
 import { load, placeholder, warning } from "./ui/states.js";
 
@@ -59,7 +60,7 @@ function navigate() {
     showUser(session);
     return render(signal, new URLSearchParams(location.hash.replace(/^[^?]*/, "")), session);
   });
-  main.replaceChildren(h("h1", {}, title), logoutNotice, page);
+  main.replaceChildren(h("h1", {}, title), logoutNotice, lateOutcomes, page);
 }
 
 /**
@@ -80,14 +81,15 @@ async function requireSession(signal) {
 /** @param {Session} session */
 function showUser(session) {
   const { authEnabled, user, readOnly } = session;
+  if (!authEnabled) forgetToken();
   currentUser = user;
   expiredUser = logoutWarning = "";
   account.replaceChildren(
     readOnly ? badge("Read-only console") : "",
     authEnabled ? row(user, button("Log out", logOut)) : badge("Auth disabled", "warn"),
   );
-  setHistoryUser(user);
-  showDrafts(user);
+  setHistoryUser(session);
+  showDrafts(session);
   resumeWatch(session);
 }
 
@@ -99,16 +101,19 @@ function hideUser() {
   setHistoryUser(undefined);
   currentUser = undefined;
   account.replaceChildren();
+  lateOutcomes.replaceChildren();
   main.replaceChildren();
 }
 
 /**
- * Notices the end of a login, or that auth now requires one, on a page that makes no requests.
+ * Notices the end of a login, and that auth has been enabled or disabled, on a page that makes no requests.
  * A hidden tab's token may idle out, unless it watches.
  */
 async function checkLogin() {
+  if (currentUser === undefined || (document.hidden && !isWatching())) return;
   // The member's rejection is reported through onTokenRejected, and each page shows other failures itself.
-  if (currentUser !== undefined && (!document.hidden || isWatching())) await query("session").catch(() => {});
+  const session = await query("session").catch(() => undefined);
+  if (currentUser && session?.authEnabled === false) navigate();
 }
 
 async function checkLoginRepeatedly() {

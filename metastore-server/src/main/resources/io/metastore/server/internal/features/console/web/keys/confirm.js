@@ -60,5 +60,6 @@ function confirmWrite(verb, key, value, expected, describe) {
       throw error;
     }
   }
-  openDialog({ title: `${verb} this key?`, action, submit }, code(escapeName(key)), details);
+  const name = escapeName(key);
+  openDialog({ title: `${verb} this key?`, action, submit, writtenKey: () => name }, code(name), details);
 }

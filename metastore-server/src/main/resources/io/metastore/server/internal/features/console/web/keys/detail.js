@@ -14,6 +14,7 @@ import { confirmDelete, confirmRestore } from "./confirm.js";
 import { openEditor } from "./editor.js";
 import { historyView } from "./history.js";
 import { keyUrl, leaseLink } from "./link.js";
+import { oldestMark } from "./oldest.js";
 import { valueViewer } from "./viewer.js";
 
 const LEASE_REFRESH_MILLIS = 3000;
@@ -47,7 +48,7 @@ export async function keyDetail(key, signal, reload) {
   return stack(
     card(
       "",
-      spread(h("h2", {}, code(escapeName(key))), actions),
+      spread(row(h("h2", {}, code(escapeName(key))), current ? oldestMark(current, signal) : ""), actions),
       changeNotice(key, current, signal, reload),
       current
         ? stack(metadata(current, signal), valueViewer(valueOf(current)))

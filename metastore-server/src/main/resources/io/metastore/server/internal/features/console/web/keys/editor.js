@@ -1,10 +1,11 @@
 /** @import { Bytes } from "../lib/bytes.js" */
 /** @import { KeyValue } from "../lib/kv.js" */
+/** @import { Draft } from "../lib/value.js" */
 import { escapeName, splitAtInvisible, unescapeBytes } from "../lib/bytes.js";
 import { ConflictError, valueOf } from "../lib/kv.js";
-import { escapedDraft, hexDraft, textDraft } from "../lib/value.js";
+import { escapedDraft, ESCAPES, hexDraft, textDraft } from "../lib/value.js";
 import { openDialog } from "../ui/dialog.js";
-import { choices, field, h, muted, stack } from "../ui/dom.js";
+import { choices, field, h, muted, row, stack } from "../ui/dom.js";
 import { errorNotice, warning } from "../ui/states.js";
 import { diffView } from "./diff-view.js";
 import { jsonWarning } from "./json-warning.js";
@@ -24,6 +25,7 @@ const FORMATS = new Map([
  */
 export function openEditor(initialKey, original) {
   const name = h("input", { value: escapeName(initialKey), required: true, readonly: !!original });
+  const nameNote = muted("");
   const input = valueInput(valueOf(original), !!original);
   const action = h("span", {}, "Save");
   const outcome = stack();
@@ -41,7 +43,10 @@ export function openEditor(initialKey, original) {
     outcome.replaceChildren(...notes);
     showAction();
   };
-  name.addEventListener("input", () => continueFrom(undefined, "Save"));
+  name.addEventListener("input", () => {
+    nameNote.textContent = name.value.includes("\\") ? `In a key, ${ESCAPES}` : "";
+    continueFrom(undefined, "Save");
+  });
 
   async function submit() {
     const sent = { name: name.value, value: input.read() };
@@ -71,8 +76,9 @@ export function openEditor(initialKey, original) {
   }
 
   const dialog = openDialog(
-    { title: original ? "Edit key" : "New key", action, submit, hasDraft },
+    { title: original ? "Edit key" : "New key", action, submit, hasDraft, writtenKey: () => name.value },
     field("Key", name),
+    nameNote,
     input.element,
     outcome,
     brokenJson,
@@ -83,11 +89,13 @@ export function openEditor(initialKey, original) {
   });
 }
 
-/** A textarea would hide invisible characters, so a value that has some begins escaped. @param {Bytes} value */
-function initialFormat(value) {
-  const draft = textDraft(value);
-  if (!draft) return "Hex";
-  return splitAtInvisible(draft.text).length > 1 ? "Escaped" : "Text";
+/**
+ * Says what the textarea does not show.
+ * @param {Draft} draft
+ * @param {string} text
+ */
+function noteFor({ note }, text) {
+  return splitAtInvisible(text).length > 1 ? `${note} The text has invisible characters, which Escaped shows.` : note;
 }
 
 /**
@@ -97,13 +105,16 @@ function initialFormat(value) {
 function valueInput(value, autofocus) {
   const area = h("textarea", { rows: 10, "aria-label": "Value", autofocus });
   const problem = h("div");
+  const note = muted("");
   let read = () => value;
-  const formats = choices(Array.from(FORMATS.keys()), initialFormat(value), (format) => {
+  const formats = choices(Array.from(FORMATS.keys()), textDraft(value) ? "Text" : "Hex", (format) => {
     try {
       const draft = FORMATS.get(format)?.(read());
       if (!draft) throw new Error("This value is binary or mixes line endings. Edit it as hex.");
       area.value = draft.text;
       read = () => draft.parse(area.value);
+      area.oninput = () => (note.textContent = noteFor(draft, area.value));
+      note.textContent = noteFor(draft, area.value);
       problem.replaceChildren();
       return true;
     } catch (error) {
@@ -119,5 +130,5 @@ function valueInput(value, autofocus) {
       return false; // The input is malformed.
     }
   }
-  return { element: stack(formats, problem, area), read: () => read(), equals };
+  return { element: stack(row(formats, note), problem, area), read: () => read(), equals };
 }

@@ -2,8 +2,9 @@
 /** @import { KeyValue } from "../lib/kv.js" */
 import { query } from "../lib/api.js";
 import { get, valueOf } from "../lib/kv.js";
+import { explainMissing, skipsIn } from "../lib/skips.js";
 import { badge, button, choices, field, h, muted, row, spread, stack } from "../ui/dom.js";
-import { form, load } from "../ui/states.js";
+import { form, load, warning } from "../ui/states.js";
 import { diffView } from "./diff-view.js";
 import { valueViewer } from "./viewer.js";
 
@@ -22,7 +23,9 @@ export function historyView(subject, newest) {
   function show() {
     content.replaceChildren(
       load(async () => {
-        const { versions, older, end } = await readVersions(subject.key, from.value ? BigInt(from.value) : newest);
+        const upTo = from.value ? BigInt(from.value) : newest;
+        const [skip] = from.value ? await skipsIn({ first: upTo, last: upTo }) : [];
+        const { versions, older, end } = await readVersions(subject.key, skip ? skip.first - 1n : upTo);
         const footer = older
           ? button("Older", () => {
               from.value = String(older);
@@ -30,7 +33,10 @@ export function historyView(subject, newest) {
               content.focus();
             })
           : muted(end ?? "");
-        return versions.length ? versionPicker(subject, versions, footer) : footer;
+        return stack(
+          skip ? warning(`This is the earlier history, because ${explainMissing(skip, [skip])}.`) : "",
+          versions.length ? versionPicker(subject, versions, footer) : footer,
+        );
       }),
     );
   }

@@ -5,9 +5,18 @@ import { count, keyCount } from "../lib/format.js";
 import { button, code, h, spread, stack } from "../ui/dom.js";
 import { setChildren } from "../ui/patch.js";
 import { errorNotice, repeat } from "../ui/states.js";
+import { findOldest, findQueue } from "./children.js";
+import { markIfOldest } from "./oldest.js";
 import { onWrite } from "./writes.js";
 
-/** @typedef {{name: string, item: HTMLElement, isShown: boolean}} Match The name is in base64. */
+/**
+ * @typedef {object} Match
+ * @property {string} name in base64
+ * @property {HTMLElement} item
+ * @property {HTMLElement} mark
+ * @property {boolean} isShown
+ * @property {Bytes} [queue] undefined until the match has been in view
+ */
 
 /** The search pauses after this many further matches. */
 const BATCH_MATCHES = 100;
@@ -42,8 +51,9 @@ export function searchResults({ prefix, text, deleted }, onSelect, signal) {
       choice.ariaPressed = "true";
       onSelect(atob(name));
     });
-    choice.append(code(escapeName(atob(name))));
-    matches.push({ name, item: list.appendChild(h("li", {}, choice)), isShown: true });
+    const mark = h("span");
+    choice.append(code(escapeName(atob(name))), mark);
+    matches.push({ name, item: list.appendChild(h("li", {}, choice)), mark, isShown: true });
   }
 
   /** The matches in the visible part of the list, including those that have disappeared from it. */
@@ -76,6 +86,19 @@ export function searchResults({ prefix, text, deleted }, onSelect, signal) {
         matches.filter(({ isShown }) => isShown).map(({ item }) => item),
       );
       report(lastState);
+    }
+    await markOldest();
+  }
+
+  async function markOldest() {
+    /** @type {Map<Bytes, string[] | undefined>} */
+    const oldest = new Map();
+    for (const match of deleted ? [] : matchesInView().filter(({ isShown }) => isShown)) {
+      if (signal.aborted) return;
+      const queue = (match.queue ??= await findQueue(match.name).catch(() => undefined));
+      if (!queue) continue;
+      if (!oldest.has(queue)) oldest.set(queue, await findOldest(queue).catch(() => undefined));
+      markIfOldest(match.mark, match.name, queue, oldest.get(queue));
     }
   }
 
@@ -119,7 +142,7 @@ export function searchResults({ prefix, text, deleted }, onSelect, signal) {
     current.abort();
   }
 
-  search();
+  search().then(markOldest);
   repeat(signal, RECHECK_MILLIS, recheck);
   onWrite(signal, recheck);
   return stack(spread(progress, toggle), problem, list);

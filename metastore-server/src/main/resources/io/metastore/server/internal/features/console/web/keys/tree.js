@@ -3,9 +3,10 @@
 import { sleep } from "../lib/api.js";
 import { escapeName } from "../lib/bytes.js";
 import { size } from "../lib/format.js";
-import { badge, button, code, h } from "../ui/dom.js";
+import { button, code, h } from "../ui/dom.js";
 import { load, placeholder } from "../ui/states.js";
-import { listChildren } from "./children.js";
+import { listChildren, queueOf } from "./children.js";
+import { oldestBadge } from "./oldest.js";
 import { Subtotal } from "./subtotal.js";
 import { addTreeKeyboard } from "./tree-keyboard.js";
 
@@ -32,8 +33,8 @@ export class KeyTree {
   #loadedPages = new Map();
   /** @type {Promise<unknown>[]} the requests of the latest reload */
   #loading = [];
-  /** @type {WeakMap<Element, () => Promise<boolean>>} For each page with locks, whether their holders have changed. */
-  #holderChecks = new WeakMap();
+  /** @type {WeakMap<Element, () => Promise<boolean>>} For each page with queues, whether their oldest keys have changed. */
+  #oldestChecks = new WeakMap();
   #hasNewSelection = false;
   #onSelect;
 
@@ -63,11 +64,11 @@ export class KeyTree {
     this.#scrollToSelection();
   }
 
-  /** Reloads the tree if one of its locks has been released. After a failed check, the next one follows soon. */
-  async refreshHolders() {
+  /** Reloads the tree if one of its queues has another oldest key. After a failed check, the next one follows soon. */
+  async refreshOldest() {
     if (!this.element.isConnected) return;
-    for (const page of this.element.querySelectorAll(".locks")) {
-      const hasChanged = this.#holderChecks.get(page);
+    for (const page of this.element.querySelectorAll(".queues")) {
+      const hasChanged = this.#oldestChecks.get(page);
       if (await hasChanged?.().catch(() => false)) return this.reload();
     }
   }
@@ -102,17 +103,18 @@ export class KeyTree {
       const list = () => listChildren(run.prefix, this.delimiter, from);
       const request = list();
       this.#loading.push(request);
-      const { children, next, holders } = await request;
+      const { children, next, oldest } = await request;
       if (!children.length && !from) return placeholder("No keys to show.");
       /** @param {string} name in base64 */
       const isInRun = (name) => !run.end || atob(name) < run.end;
       const isSoleRoot = run.level === 1 && !from && children.length === 1;
-      const page = h("div", { class: holders.length > 0 && "locks" });
+      const page = h("div", { class: oldest.size > 0 && "queues" });
       for (const child of children.filter(({ name }) => isInRun(name))) {
         const node = page.appendChild(this.#node(child, run, isSoleRoot));
-        if (holders.includes(child.name)) node.querySelector("code")?.after(badge("Holder", "accent"));
+        const queue = queueOf(child);
+        if (oldest.get(queue)?.includes(child.name)) node.querySelector("code")?.after(oldestBadge(queue));
       }
-      this.#holderChecks.set(page, async () => String((await list()).holders) !== String(holders));
+      this.#oldestChecks.set(page, async () => String([...(await list()).oldest]) !== String([...oldest]));
       if (next && isInRun(next)) page.append(...this.#rest(run, atob(next), number + 1));
       return page;
     });

@@ -2,7 +2,14 @@
 /** @import { Bytes } from "./bytes.js" */
 import { decodeUtf8, encodeUtf8, escapeBytes, hexPairs, parseHex, unescapeBytes } from "./bytes.js";
 
-/** @typedef {{text: string, parse: (edited: string) => Bytes}} Draft An editable form; `parse(text)` is the value. */
+/**
+ * @typedef {object} Draft An editable form of a value.
+ * @property {string} text
+ * @property {(edited: string) => Bytes} parse `parse(text)` is the value
+ * @property {string} note tells the user how the saved bytes differ from the typed text; empty if they do not
+ */
+
+export const ESCAPES = "\\\\ is saved as one backslash, and \\xhh as one byte.";
 
 const BOM = "\ufeff";
 const MAX_INDENT = 32;
@@ -60,17 +67,18 @@ export function asHexDump(value) {
 /**
  * A textarea turns every line ending into LF, so the draft restores CRLF, and keeps a BOM out of the user's way.
  * @param {Bytes} value
- * @returns {Draft | undefined} undefined if editing as text would change other bytes
+ * @returns {Draft | undefined} undefined for a binary value, and if editing as text would change other bytes
  */
 export function textDraft(value) {
-  const original = asText(value);
-  if (original === undefined) return undefined;
+  const original = decodeUtf8(value);
+  if (original === undefined || original.includes("\0")) return undefined;
   const bom = original.startsWith(BOM) ? BOM : "";
   const lineEnding = original.includes("\r\n") ? "\r\n" : "\n";
   const text = original.slice(bom.length).replace(/\r\n?/g, "\n");
   /** @param {string} edited */
   const parse = (edited) => encodeUtf8(bom + edited.replaceAll("\n", lineEnding));
-  return parse(text) === value ? { text, parse } : undefined;
+  const kept = [bom && "byte order mark", lineEnding !== "\n" && "CRLF line endings"].filter(Boolean).join(" and ");
+  return parse(text) === value ? { text, parse, note: kept && `The value keeps its ${kept}.` } : undefined;
 }
 
 /**
@@ -79,7 +87,7 @@ export function textDraft(value) {
  * @returns {Draft}
  */
 export function escapedDraft(value) {
-  return { text: value.split("\n").map(escapeBytes).join("\n"), parse: unescapeBytes };
+  return { text: value.split("\n").map(escapeBytes).join("\n"), parse: unescapeBytes, note: ESCAPES };
 }
 
 /**
@@ -87,5 +95,6 @@ export function escapedDraft(value) {
  * @returns {Draft}
  */
 export function hexDraft(value) {
-  return { text: value.replace(/.{1,16}/gs, (line) => `${hexPairs(line).join(" ")}\n`), parse: parseHex };
+  const text = value.replace(/.{1,16}/gs, (line) => `${hexPairs(line).join(" ")}\n`);
+  return { text, parse: parseHex, note: "Each pair of hex digits is saved as one byte. White space is ignored." };
 }

@@ -1,12 +1,13 @@
 /** @import { KeyValue } from "./kv.js" */
 import { call, needsLogin, noResponse, post, query, RequestError, sleep } from "./api.js";
+import { explainMissing, skipsIn } from "./skips.js";
 import { claimStreamSlot } from "./stream-slot.js";
 
 /**
  * @typedef {{key: string, range_end?: string}} Range
  * @typedef {{type?: "DELETE", kv: KeyValue}} WatchEvent
- * @typedef {{first: bigint, last: bigint}} Gap Compacted revisions, whose events are unknown.
- * @typedef {{state: "Live" | "Waiting" | "Stale", reason?: string, entries?: (WatchEvent | Gap)[]}} Update
+ * @typedef {{explanation: string}} Gap Compacted or skipped revisions, whose events are unknown.
+ * @typedef {{state: "Live" | "Polling" | "Waiting" | "Stale", reason?: string, entries?: (WatchEvent | Gap)[]}} Update
  * @typedef {{next: bigint}} Position The first revision that has not been seen; 0 for the next change.
  */
 
@@ -17,6 +18,13 @@ const TOO_MANY_REQUESTS = 429;
 
 /** @type {Update} */
 const NO_LEADER = { state: "Stale", reason: "The member has no leader." };
+/** @type {Update} */
+const POLLING = {
+  state: "Polling",
+  reason:
+    "Over HTTP/1.1 only three tabs can stream, so this one polls and can lose events to a compaction. " +
+    "Stop the watch in another tab.",
+};
 
 /**
  * Watches across lost connections until the signal is aborted. Throws if the watch is refused.
@@ -51,18 +59,21 @@ export async function* watch(range, position, signal) {
  */
 async function* connect(range, position, hasLeader, signal) {
   const request = { create_request: { ...range, start_revision: String(position.next), progress_notify: true } };
-  /** @type {Update} */
-  const connected = hasLeader ? { state: "Live" } : NO_LEADER;
   /** @type {bigint | undefined} */
   let createdAt;
   for await (const line of lines(request, hasLeader ? { "Grpc-Metadata-hasleader": "true" } : {}, signal)) {
     if (signal.aborted) return;
     const { result, error } = JSON.parse(line || "{}"); // An empty line is a heartbeat.
     if (error) throw new RequestError(error.message);
+    const mayStay = hasLeader && claimStreamSlot();
+    /** @type {Update} */
+    const connected = mayStay ? { state: "Live" } : hasLeader ? POLLING : NO_LEADER;
     if (result?.compact_revision) {
-      const gap = { first: position.next, last: BigInt(result.compact_revision) - 1n };
-      position.next = gap.last + 1n;
-      return yield { ...connected, entries: [gap] };
+      const missing = { first: position.next, last: BigInt(result.compact_revision) - 1n };
+      const explanation = explainMissing(missing, await skipsIn(missing));
+      if (signal.aborted) return;
+      position.next = missing.last + 1n;
+      return yield { ...connected, entries: [{ explanation }] };
     }
     if (result?.canceled) await throwCancellation(result.cancel_reason);
     if (result?.created) {
@@ -75,7 +86,6 @@ async function* connect(range, position, hasLeader, signal) {
       position.next = BigInt(result.events?.at(-1).kv.mod_revision ?? result.header.revision) + 1n;
       yield { ...connected, entries: result.events };
     }
-    const mayStay = hasLeader && claimStreamSlot();
     if (!mayStay && createdAt !== undefined && position.next > createdAt) return;
   }
 }

@@ -2,15 +2,15 @@
 /** @import { Bytes } from "../lib/bytes.js" */
 import { keyDetail } from "../keys/detail.js";
 import { openEditor } from "../keys/editor.js";
+import { OLDEST_CHECK_MILLIS } from "../keys/oldest.js";
 import { searchResults } from "../keys/search.js";
 import { KeyTree } from "../keys/tree.js";
 import { onWrite } from "../keys/writes.js";
 import { escapeName, unescapeBytes } from "../lib/bytes.js";
 import { saveInHistory } from "../lib/history.js";
 import { button, card, field, h, stack } from "../ui/dom.js";
+import { spaceHint } from "../ui/space-hint.js";
 import { errorNotice, form, load, placeholder, repeat, submitNow } from "../ui/states.js";
-
-const LOCK_CHECK_MILLIS = 2000;
 
 /**
  * @param {AbortSignal} signal
@@ -82,19 +82,20 @@ export function keysPage(signal, parameters, { mayWrite }) {
     saveInUrl("delimiter", delimiter.value, "/");
     saveInUrl("search", text.value);
     saveInUrl("deleted", deleted.checked ? "1" : "");
+    const hints = [spaceHint("Prefix", prefix.value), spaceHint("Search", text.value)];
     search.abort();
     search = new AbortController();
     if (wanted || deleted.checked) {
       const filter = { prefix: tree.prefix, text: wanted, deleted: deleted.checked };
-      listing.replaceChildren(searchResults(filter, selectMatch, AbortSignal.any([signal, search.signal])));
+      listing.replaceChildren(...hints, searchResults(filter, selectMatch, AbortSignal.any([signal, search.signal])));
     } else {
-      listing.replaceChildren(tree.element);
+      listing.replaceChildren(...hints, tree.element);
       tree.reload();
     }
   }
 
   onWrite(signal, reveal);
-  repeat(signal, LOCK_CHECK_MILLIS, () => tree.refreshHolders());
+  repeat(signal, OLDEST_CHECK_MILLIS, () => tree.refreshOldest());
   deleted.addEventListener("change", () => deleted.form?.requestSubmit());
   const controls = form(
     "row",

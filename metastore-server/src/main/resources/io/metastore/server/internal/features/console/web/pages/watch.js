@@ -1,8 +1,10 @@
 /** @import { Session } from "../lib/api.js" */
 import { escapeName, prefixRange, unescapeBytes } from "../lib/bytes.js";
 import { saveInHistory } from "../lib/history.js";
+import { inherits } from "../lib/owner.js";
 import { openDialog } from "../ui/dialog.js";
-import { card, choices, field, h, muted, stack } from "../ui/dom.js";
+import { card, choices, code, field, h, muted, stack } from "../ui/dom.js";
+import { spaceHint } from "../ui/space-hint.js";
 import { form, placeholder, submitNow } from "../ui/states.js";
 import { EventLog } from "../watch/event-log.js";
 
@@ -15,6 +17,11 @@ const hidden = new Map();
 
 export const isWatching = () => !!latest?.log.isRunning;
 
+// Only the Watch page has the watch in its URL, from which a reload continues.
+addEventListener("beforeunload", (event) => {
+  if (isWatching() && !latest?.log.element.isConnected) event.preventDefault();
+});
+
 /**
  * Interrupts the watch, and keeps its log for the user's next login.
  * @param {string} user empty if auth was disabled
@@ -26,11 +33,12 @@ export function hideWatch(user) {
 }
 
 /**
- * Continues the user's hidden watch. A log from a time without auth can have any key, so it needs the root role.
+ * Continues the user's hidden watch, or else one that the user inherits.
  * @param {Session} session
  */
-export function resumeWatch({ user, admin }) {
-  const owner = admin && !hidden.has(user) ? "" : user;
+export function resumeWatch(session) {
+  const owner = [session.user, ""].find((each) => hidden.has(each) && inherits(session, each));
+  if (owner === undefined) return;
   const { watch, wasRunning } = hidden.get(owner) ?? {};
   if (latest || !watch) return;
   hidden.delete(owner);
@@ -71,7 +79,7 @@ function readAgain({ query, first }) {
 export function watchPage(signal, requested, { readable }) {
   const parameters = requested.size ? requested : new URLSearchParams(latest?.query);
   const name = parameters.get("key") ?? parameters.get("prefix");
-  const key = h("input", { value: name ?? escapeName(atob(readable?.key ?? "")), placeholder: "All keys", size: 32 });
+  const key = h("input", { value: name ?? escapeName(atob(readable?.key ?? "")), size: 32 });
   const revision = h("input", { inputmode: "numeric", placeholder: "Now", size: 12 });
   revision.value = parameters.get("from") ?? "";
   const output = card("", placeholder("Start a watch to see changes as they happen."));
@@ -80,6 +88,7 @@ export function watchPage(signal, requested, { readable }) {
   let earlierFirst = history.state?.first ?? 0n;
   const scope = choices(["Prefix", "Exact key"], byPrefix ? "Prefix" : "Exact key", (choice) => {
     byPrefix = choice === "Prefix";
+    key.placeholder = byPrefix ? "All keys" : "";
   });
 
   /** Shows the log, and lets a reload read the same events again. @param {Watch} watch */
@@ -90,7 +99,10 @@ export function watchPage(signal, requested, { readable }) {
 
   function start() {
     const bytes = unescapeBytes(key.value);
-    const range = byPrefix || !bytes ? prefixRange(bytes) : { key: btoa(bytes) };
+    if (!byPrefix && !bytes) throw new Error("Enter a key, or choose Prefix to watch all keys.");
+    const range = byPrefix ? prefixRange(bytes) : { key: btoa(bytes) };
+    const subject = bytes ? [byPrefix ? "Prefix " : "Key ", code(escapeName(bytes))] : ["All keys"];
+    const heading = stack(h("h2", {}, ...subject), spaceHint("Key", key.value));
     if (!/^\s*[0-9]{0,18}\s*$/.test(revision.value)) throw new Error("A revision has up to 18 decimal digits.");
     const from = BigInt(revision.value);
     const query = new URLSearchParams({ [byPrefix ? "prefix" : "key"]: key.value });
@@ -98,6 +110,7 @@ export function watchPage(signal, requested, { readable }) {
     const first = from || earlierFirst;
     replaceLog(() => {
       const log = new EventLog(range, first, {
+        heading,
         keepsAll: from > 0,
         onStart(revision) {
           watch.first = revision;

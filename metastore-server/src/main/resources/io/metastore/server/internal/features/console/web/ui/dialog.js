@@ -1,5 +1,8 @@
+/** @import { Viewer } from "../lib/owner.js" */
 /** @import { Child } from "./dom.js" */
+import { inherits } from "../lib/owner.js";
 import { button, h, row, stack } from "./dom.js";
+import { reportLateOutcome } from "./late-outcome.js";
 import { form } from "./states.js";
 
 /**
@@ -8,17 +11,20 @@ import { form } from "./states.js";
  * @property {Child} action
  * @property {() => Promise<boolean | void>} submit returns false to keep the dialog open
  * @property {() => boolean} [hasDraft] whether closing would discard the user's input
+ * @property {() => string} [writtenKey] the name of the key that a submission writes
  * @property {boolean} [outlivesPage]
  */
 
-/** @type {Map<HTMLDialogElement, Options & {hiddenFor?: string}>} */
+/** @typedef {Options & {hiddenFor?: string, inFlight?: {key: string, write: Promise<unknown>}}} State */
+
+/** @type {Map<HTMLDialogElement, State>} */
 const dialogs = new Map();
 
-/** The user of the current login, or else of the last one. */
-let lastUser = "";
+/** @type {Viewer} The user of the current login, or else of the last one. */
+let lastViewer = { user: "", admin: true };
 
 /** @type {(options: {hiddenFor?: string}) => boolean} */
-const isOwn = ({ hiddenFor }) => !hiddenFor || hiddenFor === lastUser;
+const isOwn = ({ hiddenFor }) => hiddenFor === undefined || inherits(lastViewer, hiddenFor);
 
 addEventListener("beforeunload", (event) => {
   if (Array.from(dialogs.values()).some((options) => isOwn(options) && options.hasDraft?.())) event.preventDefault();
@@ -30,13 +36,18 @@ addEventListener("beforeunload", (event) => {
  * @param {Child[]} children
  */
 export function openDialog(options, ...children) {
-  const { title, action, submit } = options;
+  const { title, action, submit, writtenKey } = options;
+  /** @type {State} */
+  const state = { ...options };
   const dialog = h("dialog", { "aria-label": title });
   const heading = h("h2", {}, title);
   async function finish() {
     try {
-      if ((await submit()) !== false) dialog.close("done");
+      const submission = submit();
+      state.inFlight = writtenKey && { key: writtenKey(), write: submission };
+      if ((await submission) !== false) dialog.close("done");
     } finally {
+      state.inFlight = undefined;
       // A second Enter must not confirm the conflict or warning that the first one brought up.
       if (dialog.open && !dialog.querySelector("textarea:focus, [type=password]:focus")) {
         heading.tabIndex = -1;
@@ -60,7 +71,7 @@ export function openDialog(options, ...children) {
   dialog.addEventListener("keydown", (event) => event.key === "Escape" && !event.isComposing && dismiss(event));
   // The second half of a double click must not confirm what the first half brought up.
   dialog.addEventListener("click", (event) => event.detail > 1 && event.preventDefault());
-  dialogs.set(dialog, { ...options });
+  dialogs.set(dialog, state);
   show(dialog);
   return dialog;
 }
@@ -74,7 +85,7 @@ export function closePageDialogs() {
 
 /**
  * Closes all dialogs, but only hides those with a draft.
- * @param {string} user who may see the drafts again; empty for everybody, if they were written while auth was disabled
+ * @param {string} user the owner of the drafts; empty if auth was disabled
  */
 export function hideDrafts(user) {
   for (const [dialog, options] of dialogs) {
@@ -89,11 +100,11 @@ export function hideDrafts(user) {
 }
 
 /**
- * Shows this user's hidden drafts.
- * @param {string} user
+ * Shows the hidden drafts that the viewer inherits.
+ * @param {Viewer} viewer
  */
-export function showDrafts(user) {
-  lastUser = user;
+export function showDrafts(viewer) {
+  lastViewer = viewer;
   for (const [dialog, options] of dialogs) {
     if (options.hiddenFor === undefined || !isOwn(options)) continue;
     options.hiddenFor = undefined;
@@ -116,7 +127,12 @@ function forget(dialog) {
 
 /** @param {HTMLDialogElement} dialog */
 function requestClose(dialog) {
-  if (dialogs.get(dialog)?.hasDraft?.() && !confirm("Discard your changes?")) return false;
+  const { hasDraft, inFlight } = dialogs.get(dialog) ?? {};
+  const question = inFlight
+    ? "Your change has already been sent, and may still be applied. Close the editor?"
+    : "Discard the text in the editor?";
+  if (hasDraft?.() && !confirm(question)) return false;
   dialog.close();
+  if (inFlight) reportLateOutcome(inFlight.key, inFlight.write);
   return true;
 }

@@ -44,14 +44,15 @@ export class EventLog {
   #onStart;
   #readAgain;
   #first;
-  element = stack(this.#controls, this.#table);
+  element;
 
   /**
    * @param {Range} range
    * @param {bigint} start 0 for future changes only
-   * @param {{keepsAll: boolean, onStart: (first: bigint) => void, readAgain: () => void}} options
+   * @param {{heading: Node, keepsAll: boolean, onStart: (first: bigint) => void, readAgain: () => void}} options
    */
-  constructor(range, start, { keepsAll, onStart, readAgain }) {
+  constructor(range, start, { heading, keepsAll, onStart, readAgain }) {
+    this.element = stack(heading, this.#controls, this.#table);
     this.#range = range;
     this.#position = { next: start };
     this.#first = start;
@@ -162,7 +163,7 @@ export class EventLog {
     const { state } = this.#status;
     const held = this.#entries.length - this.#newest;
     const stateBadge =
-      state === "Live" && this.#pausedAt !== undefined
+      (state === "Live" || state === "Polling") && this.#pausedAt !== undefined
         ? badge("Paused", "warn")
         : badge(state, state === "Live" ? "good" : "warn");
     return row(
@@ -177,7 +178,7 @@ export class EventLog {
     const { state, reason = "" } = this.#status;
     const notices = [];
     if (state === "Stale") notices.push(warning(reason, "Reconnecting…"));
-    if (state === "Waiting") notices.push(warning(reason));
+    if (state === "Waiting" || state === "Polling") notices.push(warning(reason));
     if (state === "Stopped") {
       const action = button(reason ? "Retry" : "Continue", () => this.follow());
       notices.push(reason ? errorNotice(reason, action) : warning("You have stopped the watch.", action));

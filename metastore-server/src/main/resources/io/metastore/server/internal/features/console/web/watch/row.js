@@ -20,7 +20,7 @@ function preview(value) {
 /** @param {WatchEvent | Gap} entry */
 export function entryRow(entry) {
   if (!("kv" in entry)) {
-    const message = `Gap: revisions ${entry.first} to ${entry.last} have been compacted, so their events are unknown.`;
+    const message = `Gap: ${entry.explanation}, so their events are unknown.`;
     return h("tr", {}, h("td", { colspan: 4 }, warning(message)));
   }
   const { type, kv } = entry;

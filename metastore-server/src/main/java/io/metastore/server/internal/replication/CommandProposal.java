@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
@@ -131,7 +132,18 @@ final class CommandProposal implements Proposal {
             // The proposer queues this proposal a little longer, but its requests are no longer charged.
             commands = List.of();
             listeners = List.of();
+            return;
         }
+        for (int i = 0; i < listeners.size(); i++) {
+            Consumer<Outcome> late = listeners.get(i).lateListener();
+            if (late != null) {
+                late.accept(outcomes.get(i));
+            }
+        }
+    }
+
+    boolean hasLateListener() {
+        return listeners.stream().anyMatch(listener -> listener.lateListener() != null);
     }
 
     @Override

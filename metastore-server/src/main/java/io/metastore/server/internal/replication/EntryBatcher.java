@@ -5,7 +5,9 @@ import io.metastore.storage.state.Outcome;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Groups the commands of one event loop into Raft entries. Confined to that loop's thread.
@@ -138,6 +140,11 @@ final class EntryBatcher {
         @Override
         public boolean isWaiting() {
             return delegate.isWaiting();
+        }
+
+        @Override
+        public @Nullable Consumer<Outcome> lateListener() {
+            return delegate.lateListener();
         }
 
         private void completed() {

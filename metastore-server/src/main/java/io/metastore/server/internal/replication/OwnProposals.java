@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,12 +42,18 @@ public final class OwnProposals {
         }
     }
 
+    /** The heap that a command's call retains, apart from the entry. */
+    private static final int CALL_BYTES = 4096;
+
     private final long memberId;
     private final long maxBytes;
     private volatile @Nullable Settler settler;
 
     // Guarded by this.
     private final Map<Long, Pending> waiting = new LinkedHashMap<>();
+    /** Proposals that have timed out, but whose {@linkplain Requester#lateListener outcome is needed}. Oldest first. */
+    private final SequencedMap<Long, Pending> overdue = new LinkedHashMap<>();
+
     private long bytes;
     /** Written only by the apply thread, which may therefore read it without the lock. */
     private long appliedTerm;
@@ -105,6 +112,29 @@ public final class OwnProposals {
         }
     }
 
+    /**
+     * Frees the capacity of a proposal that has timed out. A forward can be lost while its term lasts, so the overdue
+     * proposals have their own limit, above which the oldest is forgotten.
+     */
+    synchronized void timedOut(CommandProposal proposal) {
+        Pending pending = waiting.get(proposal.sequence());
+        remove(proposal);
+        if (pending != null && pending.sent && proposal.hasLateListener()) {
+            overdue.put(proposal.sequence(), pending);
+            while (overdueBytes() > maxBytes / 2) {
+                overdue.pollFirstEntry();
+            }
+        }
+    }
+
+    private long overdueBytes() {
+        return overdue.values().stream()
+                .map(pending -> pending.proposal)
+                .mapToLong(proposal -> sizeOf(proposal)
+                        + (long) CALL_BYTES * proposal.commands().size())
+                .sum();
+    }
+
     long memberId() {
         return memberId;
     }
@@ -118,7 +148,7 @@ public final class OwnProposals {
             return null;
         }
         synchronized (this) {
-            Pending pending = waiting.get(origin.sequence());
+            Pending pending = waiting.getOrDefault(origin.sequence(), overdue.remove(origin.sequence()));
             if (pending == null) {
                 return null;
             }
@@ -137,6 +167,7 @@ public final class OwnProposals {
         List<CommandProposal> unknown = new ArrayList<>();
         synchronized (this) {
             appliedTerm = term;
+            overdue.values().removeIf(pending -> hasEnded(pending.term));
             for (Pending pending : List.copyOf(waiting.values())) {
                 if (pending.sent && hasEnded(pending.term)) {
                     remove(pending.proposal);

@@ -325,7 +325,8 @@ public final class Proposer implements AutoCloseable {
     }
 
     private void timeOut(CommandProposal proposal) {
-        refuse(proposal, timeouts.of(proposal.startNanos()));
+        own.timedOut(proposal);
+        proposal.failOnOrigin(timeouts.of(proposal.startNanos()).exception());
     }
 
     /** Counts the requests whose entries are not applied yet, by scanning all entries in flight. */

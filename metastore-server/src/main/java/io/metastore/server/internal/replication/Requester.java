@@ -3,6 +3,9 @@ package io.metastore.server.internal.replication;
 import io.grpc.Context;
 import io.grpc.Deadline;
 import io.grpc.Status;
+import io.metastore.storage.state.Outcome;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The party that waits for a write. Once it has left, the write is not proposed, nor proposed again: it could
@@ -18,6 +21,11 @@ public interface Requester {
 
     /** Any thread. */
     boolean isWaiting();
+
+    /** Receives the outcome of a write that this member applies after it has timed out; null if nobody needs that. */
+    default @Nullable Consumer<Outcome> lateListener() {
+        return null;
+    }
 
     /** The failure of a write that was not proposed. Of those that have left, only one past its deadline can see it. */
     static RuntimeException left() {

@@ -1,5 +1,6 @@
 package io.metastore.server.internal.replication;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,7 +16,9 @@ import io.metastore.server.internal.base.metrics.RequestMetrics;
 import io.metastore.server.internal.net.peer.PeerException;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.mvcc.MvccConfig;
+import io.metastore.storage.mvcc.ResponseBody;
 import io.metastore.storage.state.Command;
+import io.metastore.storage.state.EntryOrigin;
 import io.metastore.storage.state.Outcome;
 import io.metastore.storage.state.StateMachine;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -27,6 +30,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -175,6 +179,36 @@ class ProposerTest {
     }
 
     @Test
+    void lateListenerReceivesTheOutcomeOfAForwardThatHasTimedOut() {
+        elect(PEER);
+        LateWrite write = new LateWrite(1);
+        clock.advance(TIMEOUT);
+        assertTimedOut(write.result);
+
+        Outcome outcome = new Outcome.Applied(2, ResponseBody.EMPTY);
+        requireNonNull(own.take(new EntryOrigin(SELF, 1))).deliver(List.of(outcome));
+
+        assertThat(write.late).containsExactly(outcome);
+    }
+
+    /** Together these forwards exceed the capacity for pending proposals. */
+    @Test
+    void lostForwardsWithLateListenersAreBoundedAndRefuseNoWrite() {
+        elect(PEER);
+        for (int i = 0; i < 100; i++) {
+            LateWrite write = new LateWrite(MIB);
+            clock.advance(TIMEOUT);
+            assertTimedOut(write.result);
+        }
+
+        assertThat(own.take(new EntryOrigin(SELF, 1))).isNull();
+        assertThat(own.take(new EntryOrigin(SELF, 100))).isNotNull();
+        own.applied(cluster.leadership.term() + 1);
+        assertThat(own.take(new EntryOrigin(SELF, 99))).isNull();
+        assertThat(cluster.forwarded).hasSize(100);
+    }
+
+    @Test
     void writesAreRefusedOnceApplyHasLaggedForARequestTimeout() {
         cluster.applyLags = true;
         assertThat(put(1)).isNotDone();
@@ -211,10 +245,44 @@ class ProposerTest {
     }
 
     private CompletableFuture<Outcome> put(int valueBytes) {
-        return proposer.submit(new Command.Put(PutRequest.newBuilder()
+        return proposer.submit(putOf(valueBytes));
+    }
+
+    private static Command putOf(int valueBytes) {
+        return new Command.Put(PutRequest.newBuilder()
                 .setKey(ByteString.copyFromUtf8("key"))
                 .setValue(ByteString.copyFrom(new byte[valueBytes]))
-                .build()));
+                .build());
+    }
+
+    /** Proposes a put whose outcome is needed even after its timeout. */
+    private final class LateWrite implements OutcomeListener {
+        final CompletableFuture<Outcome> result = new CompletableFuture<>();
+        final List<Outcome> late = new ArrayList<>();
+
+        LateWrite(int valueBytes) {
+            proposer.submit(putOf(valueBytes), this);
+        }
+
+        @Override
+        public boolean isWaiting() {
+            return true;
+        }
+
+        @Override
+        public Consumer<Outcome> lateListener() {
+            return late::add;
+        }
+
+        @Override
+        public void applied(Outcome outcome) {
+            result.complete(outcome);
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            result.completeExceptionally(cause);
+        }
     }
 
     /** Starts the next term with the given leader. */

@@ -200,8 +200,8 @@ public final class Services {
         }
         for (BindableService service : List.of(
                 clusterService(parts),
-                new LockService(parts.self(), waiting),
-                new ElectionService(parts.self(), waiting))) {
+                new LockService(parts.self(), waiting, parts.pools().timer()),
+                new ElectionService(parts.self(), waiting, parts.pools().timer()))) {
             usual.add(ServerInterceptors.intercept(service, accessWithCredentials, checks));
         }
         usual.forEach(service ->

@@ -23,6 +23,7 @@ import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
 import io.metastore.server.internal.services.grpc.wire.UnaryResponse;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * v3electionpb.Election, built on local transactions and watches. Each candidate is a key, and the
@@ -31,20 +32,22 @@ import java.util.concurrent.CompletableFuture;
 public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private final Channel member;
     private final WaitingCalls waiting;
+    private final ScheduledExecutorService timer;
 
-    public ElectionService(Channel member, WaitingCalls waiting) {
+    public ElectionService(Channel member, WaitingCalls waiting, ScheduledExecutorService timer) {
+        this.timer = timer;
         this.waiting = waiting;
         this.member = member;
     }
 
     @Override
     public void campaign(CampaignRequest request, StreamObserver<CampaignResponse> client) {
-        LocalClient self = LocalClient.ofCaller(member);
+        LocalClient self = LocalClient.ofCaller(member, timer);
         LockWaiter waiter = new LockWaiter(self, request.getName());
         waiting.run(
                 waiter,
                 client,
-                () -> self.withLease(request.getLease(), lease -> campaign(self, waiter, request, lease)));
+                () -> self.leaseOrNew(request.getLease()).thenCompose(lease -> campaign(self, waiter, request, lease)));
     }
 
     /**
@@ -53,23 +56,27 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private static CompletableFuture<CampaignResponse> campaign(
             LocalClient self, LockWaiter waiter, CampaignRequest request, long lease) {
         ByteString key = waiter.keyOf(lease);
-        return self.txn(campaignTxn(key, request.getValue(), lease)).thenCompose(campaignResult -> {
-            LeaderKey.Builder candidate = LeaderKey.newBuilder()
-                    .setName(request.getName())
-                    .setKey(key)
-                    .setLease(lease);
-            if (campaignResult.getSucceeded()) {
-                candidate.setRev(campaignResult.getHeader().getRevision());
-            } else {
-                candidate.setRev(existingCandidate(campaignResult).getCreateRevision());
-            }
-            LeaderKey leader = candidate.build();
+        return self.enqueue(request.getName(), key, campaignTxn(key, request.getValue(), lease))
+                .thenCompose(campaignResult -> {
+                    LeaderKey.Builder candidate = LeaderKey.newBuilder()
+                            .setName(request.getName())
+                            .setKey(key)
+                            .setLease(lease);
+                    if (campaignResult.getSucceeded()) {
+                        candidate.setRev(campaignResult.getHeader().getRevision());
+                    } else {
+                        candidate.setRev(existingCandidate(campaignResult).getCreateRevision());
+                    }
+                    LeaderKey leader = candidate.build();
+                    CampaignResponse won = CampaignResponse.newBuilder()
+                    .setHeader(campaignResult.getHeader())
+                    .setLeader(leader)
+                    .build();
+            // The key of an earlier call that has failed can be withdrawn just before this call rewrites it.
             return revalue(self, campaignResult, leader, request.getValue())
-                    .thenCompose(valued -> await(self, waiter, leader))
-                    .thenApply(won -> CampaignResponse.newBuilder()
-                            .setHeader(campaignResult.getHeader())
-                            .setLeader(leader)
-                            .build());
+                    .thenCompose(exists -> exists
+                            ? await(self, waiter, leader).thenApply(turn -> won)
+                            : campaign(self, waiter, request, lease));
         });
     }
 
@@ -86,16 +93,19 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         return campaignResult.getResponses(0).getResponseRange().getKvs(0);
     }
 
-    /** A candidate that campaigns again gets the new value. It rewrites a new key with the same value too; see {@link QueueKey}. */
-    private static CompletableFuture<Void> revalue(
+    /**
+     * A candidate that campaigns again gets the new value. It rewrites a new key with the same value too; see {@link QueueKey}.
+     * Completes with whether the key still exists.
+     */
+    private static CompletableFuture<Boolean> revalue(
             LocalClient self, TxnResponse campaignResult, LeaderKey leader, ByteString value) {
         if (campaignResult.getSucceeded()
                 || (existingCandidate(campaignResult).getVersion() > 1
                         && existingCandidate(campaignResult).getValue().equals(value))) {
-            return CompletableFuture.completedFuture(null);
+            return CompletableFuture.completedFuture(true);
         }
         return proclaim(self, leader, leader.getLease(), value)
-                .<Void>thenApply(proclaimed -> null)
+                .thenApply(TxnResponse::getSucceeded)
                 .exceptionallyCompose(failure -> self.cleanUp(keyOf(leader)::withdrawShared, failure));
     }
 
@@ -121,12 +131,15 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             client.onError(EtcdError.LEADER_FIELD_MISSING.status().asRuntimeException());
             return;
         }
-        LocalClient self = LocalClient.ofCaller(member);
+        LocalClient self = LocalClient.ofCaller(member, timer);
         self.leaseOrNew(request.getLeader().getLease())
                 .thenCompose(lease -> proclaim(self, request.getLeader(), lease, request.getValue()))
-                .thenApply(proclaimed -> ProclaimResponse.newBuilder()
-                        .setHeader(proclaimed.getHeader())
-                        .build())
+                .thenApply(proclaimed -> {
+                    if (!proclaimed.getSucceeded()) {
+                        throw EtcdError.ELECTION_NOT_LEADER.exception();
+                    }
+                    return ProclaimResponse.newBuilder().setHeader(proclaimed.getHeader()).build();
+                })
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
 
@@ -135,18 +148,12 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         return self.txn(TxnRequest.newBuilder()
                         .addCompare(LocalClient.created(leader.getKey(), leader.getRev()))
                         .addSuccess(put(leader.getKey(), value, lease))
-                        .build())
-                .thenApply(proclaimed -> {
-                    if (!proclaimed.getSucceeded()) {
-                        throw EtcdError.ELECTION_NOT_LEADER.exception();
-                    }
-                    return proclaimed;
-                });
+                        .build());
     }
 
     @Override
     public void leader(LeaderRequest request, StreamObserver<LeaderResponse> client) {
-        LocalClient.ofCaller(member)
+        LocalClient.ofCaller(member, timer)
                 .waiters(LockWaiter.first(request.getName()))
                 .thenApply(found -> {
                     if (found.getKvsCount() == 0) {
@@ -162,7 +169,8 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
     @Override
     public void observe(LeaderRequest request, StreamObserver<LeaderResponse> client) {
-        new ObserveStream(LocalClient.ofCaller(member), request.getName(), (ServerCallStreamObserver<LeaderResponse>)
+        new ObserveStream(LocalClient.ofCaller(member, timer), request.getName(), (ServerCallStreamObserver<
+                                LeaderResponse>)
                         client)
                 .start();
     }
@@ -173,7 +181,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
             client.onError(EtcdError.LEADER_FIELD_MISSING.status().asRuntimeException());
             return;
         }
-        LocalClient self = LocalClient.ofCaller(member);
+        LocalClient self = LocalClient.ofCaller(member, timer);
         self.leaseOrNew(request.getLeader().getLease())
                 .thenCompose(lease -> self.txn(LocalClient.deleteIfCreatedAt(
                         request.getLeader().getKey(), request.getLeader().getRev())))

@@ -1,6 +1,7 @@
 package io.metastore.server.internal.services.grpc.concurrency;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
@@ -21,7 +22,6 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.LeaseGrpc;
-import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.RequestOp;
@@ -35,9 +35,11 @@ import io.metastore.server.internal.services.grpc.interceptor.AuditInterceptor;
 import io.metastore.server.internal.services.grpc.interceptor.CallTracer;
 import io.metastore.server.internal.services.grpc.interceptor.RequesterHeader;
 import io.metastore.storage.lease.Lease;
+import io.metastore.storage.state.Outcome;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.LongFunction;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,28 +56,36 @@ final class LocalClient {
      */
     private static final long SESSION_TTL_SECONDS = 60;
 
-    private final Channel detached;
     private final Channel channel;
     private final Channel asMember;
+    private final Requester caller;
+    private final ScheduledExecutorService timer;
 
-    private LocalClient(Channel detached, Channel channel, Channel asMember) {
-        this.detached = detached;
+    private LocalClient(Channel channel, Channel asMember, Requester caller, ScheduledExecutorService timer) {
         this.channel = channel;
         this.asMember = asMember;
+        this.caller = caller;
+        this.timer = timer;
     }
 
     /**
      * Creates a client with the credentials of the current call.
      */
-    static LocalClient ofCaller(Channel member) {
+    static LocalClient ofCaller(Channel member, ScheduledExecutorService timer) {
         Metadata origin = new Metadata();
         AuditInterceptor.tellOrigin(origin);
         CallTracer.propagate(origin);
         Channel traced = withHeaders(member, origin);
-        Channel detached = withHeaders(traced, Credentials.current().forwarded());
-        Metadata requester = new Metadata();
-        RequesterHeader.put(requester, Requester.current());
-        return new LocalClient(detached, withHeaders(detached, requester), withHeaders(traced, Credentials.ofMember()));
+        return new LocalClient(
+                withHeaders(traced, Credentials.current().forwarded()),
+                withHeaders(traced, Credentials.ofMember()),
+                Requester.current(),
+                timer);
+    }
+
+    /** Whether the client has canceled its call, or its deadline has passed. */
+    boolean hasCallerLeft() {
+        return !caller.isWaiting();
     }
 
     private static Channel withHeaders(Channel channel, Metadata headers) {
@@ -84,6 +94,37 @@ final class LocalClient {
 
     CompletableFuture<TxnResponse> txn(TxnRequest request) {
         return call(KVGrpc.getTxnMethod(), request);
+    }
+
+    /**
+     * Runs a waiter's first write, a transaction that succeeds if it creates the key. If that write times out, the key may
+     * be a retry's, which holds the lock with it. So it is withdrawn only once this member has seen the write create it.
+     */
+    CompletableFuture<TxnResponse> enqueue(ByteString name, ByteString key, TxnRequest request) {
+        Requester waiter = new Requester() {
+            @Override
+            public boolean isWaiting() {
+                return caller.isWaiting();
+            }
+
+            @Override
+            public Consumer<Outcome> lateListener() {
+                return outcome -> {
+                    if (outcome instanceof Outcome.Applied applied && hasSucceeded(applied)) {
+                        attemptUntilDone(new QueueKey(name, key, applied.revision())::withdrawUnlessShared);
+                    }
+                };
+            }
+        };
+        return new LocalClient(channel, asMember, waiter, timer).txn(request);
+    }
+
+    private static boolean hasSucceeded(Outcome.Applied txn) {
+        try {
+            return TxnResponse.parseFrom(txn.body().toByteArray()).getSucceeded();
+        } catch (InvalidProtocolBufferException impossible) {
+            throw new IllegalStateException(impossible);
+        }
     }
 
     CompletableFuture<RangeResponse> range(RangeRequest request) {
@@ -128,18 +169,21 @@ final class LocalClient {
      * it would when the lease expires.
      */
     private CompletableFuture<Void> attempt(Cleanup cleanup) {
-        return cleanup.run(new LocalClient(detached, detached, asMember))
+        return cleanup.run(new LocalClient(channel, asMember, Requester.MEMBER, timer))
                 .exceptionallyCompose(failure -> isUnauthorized(CallException.from(failure))
-                        ? cleanup.run(new LocalClient(asMember, asMember, asMember))
+                        ? cleanup.run(new LocalClient(asMember, asMember, Requester.MEMBER, timer))
                         : CompletableFuture.failedFuture(failure));
     }
 
     /** If the cluster was unavailable or overloaded, repeats the cleanup in the background until it commits or the member stops. */
     private void repeatAfterOutage(@Nullable Throwable failure, Cleanup cleanup) {
         if (failure != null && CallException.from(failure).isOutage()) {
-            CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS)
-                    .execute(() -> attempt(cleanup).whenComplete((gone, again) -> repeatAfterOutage(again, cleanup)));
+            var _ = timer.schedule(() -> attemptUntilDone(cleanup), 1, TimeUnit.SECONDS);
         }
+    }
+
+    private void attemptUntilDone(Cleanup cleanup) {
+        var _ = attempt(cleanup).whenComplete((gone, failure) -> repeatAfterOutage(failure, cleanup));
     }
 
     private static boolean isUnauthorized(CallException failure) {
@@ -178,30 +222,10 @@ final class LocalClient {
     }
 
     /**
-     * Runs a call that creates a key with the given lease, or with a new one. A write that has timed out can commit later, so an
-     * outage revokes a new lease. A client's own lease must stay, and so must its key: a retry may hold the lock with it.
-     */
-    <T> CompletableFuture<T> withLease(long lease, LongFunction<CompletableFuture<T>> call) {
-        return lease != Lease.NONE
-                ? call.apply(lease)
-                : leaseOrNew(lease)
-                        .thenCompose(granted -> call.apply(granted)
-                                .whenComplete((response, failure) ->
-                                        repeatAfterOutage(failure, member -> member.revoke(granted))));
-    }
-
-    private CompletableFuture<Void> revoke(long lease) {
-        return call(
-                        LeaseGrpc.getLeaseRevokeMethod(),
-                        LeaseRevokeRequest.newBuilder().setID(lease).build())
-                .thenAccept(revoked -> {});
-    }
-
-    /**
      * Starts a watch. The listener requests each response and receives all of them in order.
      */
     LocalWatch watch(WatchCreateRequest request, LocalWatch.Listener listener) {
-        return LocalWatch.open(detached, request, listener);
+        return LocalWatch.open(channel, request, listener);
     }
 
     private <Q, R> CompletableFuture<R> call(MethodDescriptor<Q, R> method, Q request) {
@@ -220,8 +244,10 @@ final class LocalClient {
             @Override
             public void onCompleted() {}
         };
-        Context.ROOT.run(
-                () -> ClientCalls.asyncUnaryCall(channel.newCall(method, CallOptions.DEFAULT), request, observer));
+        Metadata requester = new Metadata();
+        RequesterHeader.put(requester, caller);
+        Context.ROOT.run(() -> ClientCalls.asyncUnaryCall(
+                withHeaders(channel, requester).newCall(method, CallOptions.DEFAULT), request, observer));
         return result;
     }
 

@@ -19,6 +19,7 @@ import io.metastore.api.rpc.UnlockResponse;
 import io.metastore.server.internal.services.grpc.wire.UnaryResponse;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * v3lockpb.Lock, built only on local transactions and watches, like a client-side lock (etcd:
@@ -27,29 +28,33 @@ import java.util.concurrent.CompletableFuture;
 public final class LockService extends LockGrpc.LockImplBase {
     private final Channel member;
     private final WaitingCalls waiting;
+    private final ScheduledExecutorService timer;
 
-    public LockService(Channel member, WaitingCalls waiting) {
+    public LockService(Channel member, WaitingCalls waiting, ScheduledExecutorService timer) {
+        this.timer = timer;
         this.waiting = waiting;
         this.member = member;
     }
 
     @Override
     public void lock(LockRequest request, StreamObserver<LockResponse> client) {
-        LocalClient self = LocalClient.ofCaller(member);
+        LocalClient self = LocalClient.ofCaller(member, timer);
         LockWaiter waiter = new LockWaiter(self, request.getName());
         waiting.run(
                 waiter,
                 client,
-                () -> self.withLease(request.getLease(), lease -> lock(self, waiter, request.getName(), lease)));
+                () -> self.leaseOrNew(request.getLease())
+                        .thenCompose(lease -> lock(self, waiter, request.getName(), lease)));
     }
 
     private static CompletableFuture<LockResponse> lock(
             LocalClient self, LockWaiter waiter, ByteString name, long lease) {
         ByteString key = waiter.keyOf(lease);
-        return self.txn(enqueue(name, key, lease)).thenCompose(queued -> {
+        return self.enqueue(name, key, enqueue(name, key, lease)).thenCompose(queued -> {
             long ownRevision = createRevision(queued);
             List<KeyValue> owner = queued.getResponses(1).getResponseRange().getKvsList();
-            if (owner.isEmpty() || owner.getFirst().getCreateRevision() == ownRevision) {
+            boolean abandoned = queued.getSucceeded() && self.hasCallerLeft();
+            if (!abandoned && (owner.isEmpty() || owner.getFirst().getCreateRevision() == ownRevision)) {
                 return CompletableFuture.completedFuture(response(queued.getHeader(), key));
             }
             return await(self, waiter, new QueueKey(name, key, ownRevision));
@@ -98,7 +103,7 @@ public final class LockService extends LockGrpc.LockImplBase {
 
     @Override
     public void unlock(UnlockRequest request, StreamObserver<UnlockResponse> client) {
-        LocalClient.ofCaller(member)
+        LocalClient.ofCaller(member, timer)
                 .delete(request.getKey())
                 .thenApply(deleted -> UnlockResponse.newBuilder()
                         .setHeader(deleted.getHeader())

@@ -12,6 +12,7 @@ import io.metastore.api.rpc.RangeRequest.SortTarget;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchResponse;
+import io.metastore.server.internal.replication.Requester;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -27,8 +28,6 @@ final class LockWaiter {
 
     // Cancellation and queue progress may happen on different threads.
     private final Object lock = new Object();
-
-    private volatile boolean cancelled;
 
     @GuardedBy("lock")
     private @Nullable RuntimeException ended;
@@ -84,20 +83,20 @@ final class LockWaiter {
         return prefix.substring(0, prefix.size() - 1).concat(ByteString.copyFromUtf8("0"));
     }
 
-    /** Waits for all predecessors, and then reads the key, which may have been deleted meanwhile. Fails when cancelled. */
+    /** Waits for all predecessors, and then reads the key, which may have been deleted meanwhile. Fails if the caller has left. */
     CompletableFuture<RangeResponse> awaitTurn(QueueKey own) {
         return await(predecessor(own.name(), own.createRevision()))
                 .thenCompose(turn -> member.range(own.read()))
-                .thenCompose(found -> cancelled
-                        ? CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException())
+                .thenCompose(found -> member.hasCallerLeft()
+                        ? CompletableFuture.failedFuture(Requester.left())
                         : CompletableFuture.completedFuture(found));
     }
 
     /** Completes when the request finds no waiter. */
     private CompletableFuture<Void> await(RangeRequest earlier) {
         return member.waiters(earlier).thenCompose(before -> {
-            if (cancelled) {
-                return CompletableFuture.failedFuture(Status.CANCELLED.asRuntimeException());
+            if (member.hasCallerLeft()) {
+                return CompletableFuture.failedFuture(Requester.left());
             }
             if (before.getKvsCount() == 0) {
                 return CompletableFuture.completedFuture(null);
@@ -127,11 +126,8 @@ final class LockWaiter {
         return deleted;
     }
 
-    /**
-     * Fails current and future calls of {@link #await}, because the caller has cancelled.
-     */
+    /** Ends the wait for a predecessor, because the caller has cancelled. */
     void cancel() {
-        cancelled = true;
         end(Status.CANCELLED.asRuntimeException());
     }
 

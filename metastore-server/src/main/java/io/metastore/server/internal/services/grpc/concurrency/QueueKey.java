@@ -47,7 +47,7 @@ record QueueKey(ByteString name, ByteString key, long createRevision) {
         });
     }
 
-    /** The withdrawal after an outage. By then a retry may wait with the key, and must keep its place. */
+    /** The withdrawal after an outage or a timeout. By then a retry may wait with the key, and must keep its place. */
     CompletableFuture<Void> withdrawUnlessShared(LocalClient member) {
         return member.txn(deletionIf(neverRewritten(key))).thenAccept(result -> {});
     }

@@ -136,6 +136,11 @@ public final class UnaryCalls {
             return Requester.of(context).isWaiting();
         }
 
+        /** The party for which the member has made this call to itself. */
+        Requester onBehalfOf() {
+            return Requester.ORIGIN.get(context);
+        }
+
         Object client() {
             return clientOf(call, headers);
         }

@@ -227,6 +227,11 @@ public final class WriteAdmission {
         }
 
         @Override
+        public @Nullable Consumer<Outcome> lateListener() {
+            return answer.onBehalfOf().lateListener();
+        }
+
+        @Override
         public void committed(long index, boolean asLeader) {
             answer.timer().committed(index, asLeader);
         }

@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.Context;
 import io.grpc.Metadata;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
@@ -36,6 +37,7 @@ import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -146,7 +148,7 @@ class ElectionServiceTest {
         assertThat(election.campaign(candidate("e", 0xa1, "v")).getLeader()).isEqualTo(first);
 
         new QueueKey(first.getName(), first.getKey(), first.getRev())
-                .withdraw(LocalClient.ofCaller(member.channel()))
+                .withdraw(LocalClient.ofCaller(member.channel(), ForkJoinPool.commonPool()))
                 .get();
 
         assertThat(election.leader(named("e")).getKv().getKey()).isEqualTo(first.getKey());
@@ -157,7 +159,7 @@ class ElectionServiceTest {
         LeaderKey first = election.campaign(candidate("e", 0xa1, "v")).getLeader();
 
         new QueueKey(first.getName(), first.getKey(), first.getRev())
-                .withdrawShared(LocalClient.ofCaller(member.channel()))
+                .withdrawShared(LocalClient.ofCaller(member.channel(), ForkJoinPool.commonPool()))
                 .get();
 
         assertThat(election.leader(named("e")).getKv().getKey()).isEqualTo(first.getKey());
@@ -185,9 +187,11 @@ class ElectionServiceTest {
 
     /** The candidate would lead without knowing it, and block all others for as long as its lease lives. */
     @Test
-    void canceledCandidateDoesNotWin() {
-        LockWaiter waiter = new LockWaiter(LocalClient.ofCaller(member.channel()), copyFromUtf8("e"));
-        waiter.cancel();
+    void canceledCandidateDoesNotWin() throws Exception {
+        Context.CancellableContext call = Context.current().withCancellation();
+        LocalClient client = call.call(() -> LocalClient.ofCaller(member.channel(), ForkJoinPool.commonPool()));
+        LockWaiter waiter = new LockWaiter(client, copyFromUtf8("e"));
+        call.close();
 
         assertThatThrownBy(() -> waiter.awaitTurn(new QueueKey(copyFromUtf8("e"), copyFromUtf8("e/a1"), base + 1))
                         .get(10, TimeUnit.SECONDS))

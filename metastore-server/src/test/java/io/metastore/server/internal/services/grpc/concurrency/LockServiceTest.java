@@ -27,6 +27,7 @@ import io.metastore.server.process.Eventually;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -126,7 +127,7 @@ class LockServiceTest {
         }
 
         new QueueKey(copyFromUtf8("l"), copyFromUtf8("l/a2"), nested.getHeader().getRevision() + 2)
-                .withdraw(LocalClient.ofCaller(member.channel()))
+                .withdraw(LocalClient.ofCaller(member.channel(), ForkJoinPool.commonPool()))
                 .get();
 
         assertThat(range("l/a2").getKvsCount()).isEqualTo(keysLeft);
@@ -141,7 +142,7 @@ class LockServiceTest {
                 BOUND, () -> "the retry queues", () -> range("l/a2").getKvs(0).getVersion() == 2);
 
         new QueueKey(copyFromUtf8("l"), copyFromUtf8("l/a2"), base + 2)
-                .withdrawUnlessShared(LocalClient.ofCaller(member.channel()))
+                .withdrawUnlessShared(LocalClient.ofCaller(member.channel(), ForkJoinPool.commonPool()))
                 .get();
 
         unlock(holder);

@@ -4,6 +4,9 @@ import static com.google.protobuf.ByteString.copyFromUtf8;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Channel;
+import io.grpc.Grpc;
+import io.grpc.InsecureChannelCredentials;
+import io.grpc.ManagedChannel;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.CampaignRequest;
 import io.metastore.api.rpc.ElectionGrpc;
@@ -14,10 +17,13 @@ import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.LockRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.server.config.Flag;
 import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.internal.replication.cluster.LocalCluster.LocalMember;
 import io.metastore.server.process.Eventually;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -76,31 +82,83 @@ class QuorumLossTest {
         }
     }
 
+    /** The leader appends the first writes just after it has lost its follower, and commits them in its next term. */
     @Test
-    void timeoutOfAWriteThatCommitsRevokesOnlyTheLeaseThatTheCallHasGranted() throws Exception {
-        try (LocalCluster cluster = new LocalCluster(directory, 1, Map.of())) {
-            Channel channel = cluster.awaitLeader().channel();
+    void firstWritesThatCommitAfterTheirCallsHaveFailedLeaveOnlyTheKeysOfRetries() throws Exception {
+        try (LocalCluster cluster = new LocalCluster(directory, 2, Map.of(Flag.ELECTION_TIMEOUT, "2000"))) {
+            LocalMember member = cluster.awaitLeader();
+            LocalMember other = cluster.awaitFollower();
+            Channel channel = member.channel();
             var _ = LeaseGrpc.newBlockingStub(channel)
                     .leaseGrant(
                             LeaseGrantRequest.newBuilder().setID(1).setTTL(600).build());
+            ManagedChannel remote = Grpc.newChannelBuilder(
+                            member.server().clientEndpoints().getFirst(), InsecureChannelCredentials.create())
+                    .build();
+            var _ = KVGrpc.newBlockingStub(remote)
+                    .range(RangeRequest.newBuilder().setKey(copyFromUtf8("k")).build());
+            cluster.stop(other);
 
-            for (long given : List.of(1L, 0L)) {
-                CompletableFuture<Void> call = LocalClient.ofCaller(channel)
-                        .withLease(
-                                given,
-                                lease -> CompletableFuture.runAsync(() -> {
-                                    var _ = KVGrpc.newBlockingStub(channel)
-                                            .put(PutRequest.newBuilder()
-                                                    .setKey(copyFromUtf8("l/" + lease))
-                                                    .setLease(lease)
-                                                    .build());
-                                    throw LocalClient.failureOf(EtcdError.TIMEOUT.status());
-                                }));
+            List<Future<?>> timedOut = new ArrayList<>(lockAndCampaign(remote, "failed"));
+            timedOut.addAll(lockAndCampaign(channel, "repeated"));
+            for (Future<?> call : timedOut) {
                 assertThatThrownBy(call::get).hasMessageContaining(EtcdError.TIMEOUT.text());
             }
+            remote.shutdownNow();
+            CompletableFuture<Void> restarted = CompletableFuture.runAsync(() -> restart(cluster, other));
+            Eventually.await(LocalCluster.BOUND, () -> "the retries succeed", () -> {
+                for (Future<?> retry : lockAndCampaign(channel, "repeated")) {
+                    retry.get();
+                }
+                return true;
+            });
+            restarted.get();
 
-            awaitQueue(channel, "l/1");
+            awaitQueue(channel, "l/repeated-election/1", "l/repeated-lock/1");
         }
+    }
+
+    @Test
+    void freeLockWhoseCallerLeavesBeforeTheCommitIsReleased() throws Exception {
+        try (LocalCluster cluster = new LocalCluster(directory, 2, Map.of(Flag.ELECTION_TIMEOUT, "2000"))) {
+            LocalMember member = cluster.awaitLeader();
+            LocalMember other = cluster.awaitFollower();
+            Channel channel = member.channel();
+            var _ = LeaseGrpc.newBlockingStub(channel)
+                    .leaseGrant(
+                            LeaseGrantRequest.newBuilder().setID(1).setTTL(600).build());
+            cluster.stop(other);
+
+            assertThatThrownBy(() -> LockGrpc.newBlockingStub(channel)
+                            .withDeadlineAfter(Duration.ofMillis(500))
+                            .lock(lock(1)))
+                    .hasMessageContaining("DEADLINE_EXCEEDED");
+            cluster.restart(List.of(other.name()));
+            member.put("after");
+
+            awaitQueue(channel);
+        }
+    }
+
+    private static void restart(LocalCluster cluster, LocalMember member) {
+        try {
+            cluster.restart(List.of(member.name()));
+        } catch (Exception failure) {
+            throw new IllegalStateException(failure);
+        }
+    }
+
+    private static List<Future<?>> lockAndCampaign(Channel channel, String name) {
+        return List.of(
+                LockGrpc.newFutureStub(channel)
+                        .lock(lock(1).toBuilder()
+                                .setName(copyFromUtf8("l/" + name + "-lock"))
+                                .build()),
+                ElectionGrpc.newFutureStub(channel)
+                        .campaign(CampaignRequest.newBuilder()
+                                .setName(copyFromUtf8("l/" + name + "-election"))
+                                .setLease(1)
+                                .build()));
     }
 
     private static LockRequest lock(long lease) {

@@ -4,6 +4,8 @@ module metastore.embedded {
     requires java.management;
     requires java.naming;
     requires jdk.management;
+    requires jdk.naming.dns; // loaded by name, for SRV records and reverse lookups
+    requires jdk.net; // for the HTTP client of the AWS SDK, whose automatic module cannot require it
     requires jdk.unsupported;
     requires org.slf4j;
 

@@ -1,5 +1,6 @@
 package io.metastore.server;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.raft.FatalHandler;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.config.Version;
@@ -12,7 +13,6 @@ import io.metastore.server.internal.process.systemd.ServiceManager;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 
@@ -73,10 +73,10 @@ public final class Main {
                         return;
                     }
                     // On another thread, because the output may be what is blocked.
-                    CompletableFuture.runAsync(() -> System.err.println(
-                                    "metastore: the shutdown is stuck at " + List.of(stopping.getStackTrace())))
-                            .completeOnTimeout(null, 1, TimeUnit.SECONDS)
-                            .join();
+                    Thread report = Thread.ofPlatform()
+                            .start(() -> System.err.println(
+                                    "metastore: the shutdown is stuck at " + List.of(stopping.getStackTrace())));
+                    Uninterruptibles.joinUninterruptibly(report, 1, TimeUnit.SECONDS);
                     Runtime.getRuntime().halt(Commands.EXIT_FAILURE);
                 },
                 "stop-guard");

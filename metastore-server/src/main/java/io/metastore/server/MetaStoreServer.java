@@ -94,8 +94,17 @@ public final class MetaStoreServer implements AutoCloseable {
      * @throws StartException if the member cannot start; the message names the cause, and nothing is left open
      */
     public MetaStoreServer start() throws StartException {
-        start(this::failed);
-        return this;
+        try {
+            start(this::failed);
+            return this;
+        } catch (StartException aborted) {
+            // To the phases of a start, a fatal error on another thread looks like a close.
+            Throwable cause = failure.get();
+            if (cause == null || aborted.kind() != StartException.Kind.OTHER || aborted.getCause() != null) {
+                throw aborted;
+            }
+            throw new StartException("the member failed while starting: " + cause, cause);
+        }
     }
 
     /**

@@ -67,6 +67,26 @@ class FatalErrorTest {
     }
 
     @Test
+    void startThatAFatalErrorEndsThrowsThatError() {
+        String own = "http://127.0.0.1:" + FreePorts.next();
+        MetaStoreServer server = closer.register(builder("m")
+                .option(Flag.LISTEN_PEER_URLS, own)
+                .option(Flag.INITIAL_ADVERTISE_PEER_URLS, own)
+                .option(Flag.INITIAL_CLUSTER, "m=" + own + ",absent=http://127.0.0.1:" + FreePorts.next())
+                .build());
+        CompletableFuture<MetaStoreServer> started = server.startAsync();
+        Eventually.await(TIMEOUT, () -> "the start has begun", () -> Files.exists(directory.resolve("m")));
+
+        server.failed("a thread has died", cause);
+
+        assertThatThrownBy(started::get)
+                .cause()
+                .hasMessageContaining("disk failed")
+                .cause()
+                .isSameAs(cause);
+    }
+
+    @Test
     void everyRouteRejectsCallsBeforeTheShutdownBegins() throws Exception {
         String metrics = "http://127.0.0.1:" + FreePorts.next();
         MetaStoreServer server = start(builder("m").option(Flag.LISTEN_METRICS_URLS, metrics));

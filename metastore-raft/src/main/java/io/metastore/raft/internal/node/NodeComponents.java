@@ -156,7 +156,8 @@ public final class NodeComponents {
                 followers::retainsLog,
                 Math.max(0, machine.appliedIndex() - snapshotIndex),
                 segments.bytesAfter(snapshotIndex) - segments.bytesAfter(machine.appliedIndex()));
-        snapshotRefresh = new SnapshotRefresh(followers::isSnapshotOutdated, snapshots::request, System::nanoTime);
+        snapshotRefresh = new SnapshotRefresh(
+                followers::isSnapshotOutdated, snapshots::request, System::nanoTime, threads.timer());
 
         failover = new FastFailover(node, threads.node(), config.heartbeatInterval());
         peerRequests = new PeerRequests(

@@ -2,6 +2,8 @@ package io.metastore.raft.internal.workaround;
 
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -20,11 +22,16 @@ public final class SnapshotRefresh {
     private final BooleanSupplier outdated;
     private final Supplier<CompletableFuture<Void>> takeSnapshot;
     private final LongSupplier nanoTime;
+    private final ScheduledExecutorService timer;
     private CompletableFuture<Void> latest = CompletableFuture.completedFuture(null);
     private volatile long notBeforeNanos;
 
     public SnapshotRefresh(
-            BooleanSupplier outdated, Supplier<CompletableFuture<Void>> takeSnapshot, LongSupplier nanoTime) {
+            BooleanSupplier outdated,
+            Supplier<CompletableFuture<Void>> takeSnapshot,
+            LongSupplier nanoTime,
+            ScheduledExecutorService timer) {
+        this.timer = timer;
         this.outdated = outdated;
         this.takeSnapshot = takeSnapshot;
         this.nanoTime = nanoTime;
@@ -37,14 +44,16 @@ public final class SnapshotRefresh {
             if (nanoTime.getAsLong() - notBeforeNanos < 0 || !outdated.getAsBoolean()) {
                 return Optional.empty();
             }
-            latest = takeSnapshot
-                    .get()
-                    .copy()
-                    .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                    .handle((taken, failure) -> {
-                        notBeforeNanos = nanoTime.getAsLong() + MIN_INTERVAL_NANOS;
-                        return null;
-                    });
+            CompletableFuture<Void> snapshot = takeSnapshot.get().copy();
+            try {
+                var _ = timer.schedule(() -> snapshot.complete(null), TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            } catch (RejectedExecutionException stopped) {
+                return Optional.empty();
+            }
+            latest = snapshot.handle((taken, failure) -> {
+                notBeforeNanos = nanoTime.getAsLong() + MIN_INTERVAL_NANOS;
+                return null;
+            });
         }
         return Optional.of(latest);
     }

@@ -156,7 +156,7 @@ class TransportRpcClientTest {
                 progress,
                 new PeerCallMeter(RaftObserver.NONE, 1, System::nanoTime),
                 new InstallSnapshotBackoff(timer, () -> {}),
-                new SnapshotRefresh(() -> false, null, System::nanoTime),
+                new SnapshotRefresh(() -> false, null, System::nanoTime, null),
                 CommitIndexBroadcaster.of(node),
                 () -> false,
                 new VoteGuard(

@@ -4,13 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
 import org.junit.jupiter.api.Test;
 
 class SnapshotRefreshTest {
     private boolean outdated = true;
     private long now;
     private CompletableFuture<Void> snapshot = new CompletableFuture<>();
-    private final SnapshotRefresh refresh = new SnapshotRefresh(() -> outdated, () -> snapshot, () -> now);
+    private final SnapshotRefresh refresh =
+            new SnapshotRefresh(() -> outdated, () -> snapshot, () -> now, ForkJoinPool.commonPool());
 
     @Test
     void aRecentSnapshotIsSentAtOnce() {

@@ -1,19 +1,28 @@
 package io.metastore.server.internal.replication;
 
 import io.metastore.api.EtcdError;
+import io.metastore.storage.internal.Refusal;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs rare calls that wait, such as membership changes, as blocking code. A call that waits for a failed future fails with
  * the same cause. When the member stops, its calls fail with {@code STOPPED}. Thread-safe.
+ *
+ * <p>A call that finds no free thread is refused. In a queue, it could wait forever behind calls that wait for it.
  */
 public final class BlockingCalls {
-    private final Executor threads;
+    private static final int MAX_THREADS = 64;
+
+    private final ExecutorService threads;
 
     /** A call with a result. It must wait interruptibly: with {@code get}, not {@code join}. */
     public interface Call<T> {
@@ -26,17 +35,22 @@ public final class BlockingCalls {
         void run() throws InterruptedException, ExecutionException;
     }
 
-    /** @param threads starts a thread per call, and interrupts it when the member stops */
-    public BlockingCalls(Executor threads) {
-        this.threads = threads;
+    public BlockingCalls(ThreadFactory factory) {
+        this.threads = new ThreadPoolExecutor(0, MAX_THREADS, 30, TimeUnit.SECONDS, new SynchronousQueue<>(), factory);
     }
 
-    /** Starts the call. Nothing here limits the number of calls, so admit a request first. */
+    /** The pool, for its owner to shut down. */
+    public ExecutorService threads() {
+        return threads;
+    }
+
+    /** Starts the call. A refusal promises that a request had no effect, so the call must include all its effects. */
     public <T> CompletableFuture<T> call(Call<T> call) {
         try {
             return CompletableFuture.supplyAsync(() -> resultOf(call), threads);
-        } catch (RejectedExecutionException stopped) {
-            return CompletableFuture.failedFuture(EtcdError.STOPPED.exception());
+        } catch (RejectedExecutionException rejected) {
+            EtcdError error = threads.isShutdown() ? EtcdError.STOPPED : Refusal.MAINTENANCE_QUEUE.refuse();
+            return CompletableFuture.failedFuture(error.exception());
         }
     }
 

@@ -8,6 +8,7 @@ import io.metastore.server.internal.net.peer.PeerMethod.Codec;
 import io.metastore.storage.internal.Refusal;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 
@@ -29,10 +30,10 @@ public final class TransactionTurns {
     private final TurnQueue queue;
 
     /** Starts serving peers. */
-    public TransactionTurns(Replica replica, Duration requestTimeout) {
+    public TransactionTurns(Replica replica, Duration requestTimeout, ScheduledExecutorService timer) {
         this.replica = replica;
         this.timeout = requestTimeout.multipliedBy(3);
-        this.queue = new TurnQueue(requestTimeout, timeout);
+        this.queue = new TurnQueue(requestTimeout, timeout, timer);
         TAKE.serve(replica.peers(), this::grant);
         END.serve(replica.peers(), this::end);
     }

@@ -1,16 +1,18 @@
 package io.metastore.server.internal.replication;
 
+import io.metastore.internal.concurrent.Completions;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicReference;
 
 /** Gives turns to one holder at a time, in FIFO order. A turn expires, because its holder may have crashed. Thread-safe. */
 final class TurnQueue {
     private final Duration maxWait;
     private final Duration lifetime;
+    private final ScheduledExecutorService timer;
     private final Map<Long, CompletableFuture<Void>> ends = new ConcurrentHashMap<>();
 
     /** Completes when all turns so far have ended. */
@@ -18,7 +20,8 @@ final class TurnQueue {
             new AtomicReference<>(CompletableFuture.completedFuture(null));
 
     /** @param lifetime counts from the request for a turn */
-    TurnQueue(Duration maxWait, Duration lifetime) {
+    TurnQueue(Duration maxWait, Duration lifetime, ScheduledExecutorService timer) {
+        this.timer = timer;
         this.maxWait = maxWait;
         this.lifetime = lifetime;
     }
@@ -29,11 +32,11 @@ final class TurnQueue {
         CompletableFuture<Void> allEnded = new CompletableFuture<>();
         CompletableFuture<Void> before = last.getAndSet(allEnded);
         ends.put(id, ended);
-        var _ = ended.completeOnTimeout(null, lifetime.toNanos(), TimeUnit.NANOSECONDS)
-                .thenRun(() -> ends.remove(id))
+        var _ = Completions.orTimeout(ended, lifetime, timer)
+                .handle((_, _) -> ends.remove(id))
                 .runAfterBoth(before, () -> allEnded.complete(null));
-        return before.thenApply(free -> true)
-                .completeOnTimeout(false, maxWait.toNanos(), TimeUnit.NANOSECONDS)
+        return Completions.orTimeout(before.thenApply(free -> true), maxWait, timer)
+                .exceptionally(timedOut -> false)
                 .whenComplete((granted, failure) -> {
                     if (!granted) {
                         end(id);

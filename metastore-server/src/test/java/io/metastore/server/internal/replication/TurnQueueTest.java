@@ -3,6 +3,7 @@ package io.metastore.server.internal.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.concurrent.ForkJoinPool;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -13,7 +14,7 @@ class TurnQueueTest {
 
     @Test
     void turnsFollowEachOtherEvenIfAWaiterLeaves() {
-        TurnQueue queue = new TurnQueue(LONG, LONG);
+        TurnQueue queue = new TurnQueue(LONG, LONG, ForkJoinPool.commonPool());
         assertThat(queue.take(1)).isCompletedWithValue(true);
         var unused = queue.take(2);
         var third = queue.take(3);
@@ -26,7 +27,7 @@ class TurnQueueTest {
 
     @Test
     void refusedWaiterHoldsNoTurn() {
-        TurnQueue queue = new TurnQueue(SHORT, LONG);
+        TurnQueue queue = new TurnQueue(SHORT, LONG, ForkJoinPool.commonPool());
         assertThat(queue.take(1).join()).isTrue();
         assertThat(queue.take(2).join()).isFalse();
 
@@ -36,7 +37,7 @@ class TurnQueueTest {
 
     @Test
     void turnOfACrashedHolderExpires() {
-        TurnQueue queue = new TurnQueue(LONG, SHORT);
+        TurnQueue queue = new TurnQueue(LONG, SHORT, ForkJoinPool.commonPool());
         assertThat(queue.take(1).join()).isTrue();
 
         assertThat(queue.take(2).join()).isTrue();

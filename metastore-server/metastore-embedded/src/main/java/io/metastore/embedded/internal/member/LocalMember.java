@@ -115,6 +115,7 @@ public final class LocalMember implements AutoCloseable {
     private void awaitPromotion() {
         while (control.promotesItself() && !control.isVoter()) {
             if (isTerminated()) {
+                terminated.join(); // throws a fatal error
                 throw new StartupException(otherReason(), "the member stopped before its promotion", null);
             }
             Futures.sleep(POLL_PAUSE);

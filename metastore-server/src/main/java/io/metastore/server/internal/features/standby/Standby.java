@@ -8,6 +8,7 @@ import io.metastore.api.standby.PromoteRequest;
 import io.metastore.api.standby.PromoteResponse;
 import io.metastore.api.standby.StandbyStatusResponse;
 import io.metastore.api.standby.StandbyStatusResponse.State;
+import io.metastore.internal.concurrent.Completions;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.config.StandbyConfig;
 import io.metastore.server.data.StartException;
@@ -45,7 +46,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -236,8 +236,10 @@ public final class Standby implements ReadGate.Upstream, AutoCloseable {
 
     @Override
     public CompletableFuture<Void> catchUp() {
-        return reads.call(Body.NONE, config.requestTimeout())
-                .orTimeout(config.requestTimeout().toNanos(), TimeUnit.NANOSECONDS)
+        return Completions.orTimeout(
+                        reads.call(Body.NONE, config.requestTimeout()),
+                        config.requestTimeout(),
+                        replica.peers().eventLoop().orElseThrow())
                 .handleAsync(
                         (reached, failure) -> {
                             if (failure != null && isActive()) {

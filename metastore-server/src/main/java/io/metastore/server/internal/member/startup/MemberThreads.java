@@ -7,7 +7,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -38,10 +37,8 @@ final class MemberThreads implements AutoCloseable {
         this.timer = newTimer("maintenance");
         this.replies = LoopContext.shared(pool("reply", 1, Integer.MAX_VALUE));
         this.admin = pool("admin", 1, ADMIN_QUEUE);
-        ExecutorService virtual = Executors.newThreadPerTaskExecutor(
-                Thread.ofVirtual().name(prefix + "call-", 0).factory());
-        executors.add(virtual);
-        this.blocking = new BlockingCalls(virtual);
+        this.blocking = new BlockingCalls(factory("call"));
+        executors.add(blocking.threads());
     }
 
     /** Runs short periodic and delayed tasks. */
@@ -59,7 +56,7 @@ final class MemberThreads implements AutoCloseable {
         return admin;
     }
 
-    /** Gives each rare call that waits a virtual thread. */
+    /** Runs rare calls that wait. */
     BlockingCalls blocking() {
         return blocking;
     }

@@ -163,8 +163,10 @@ public final class Membership {
         if (refusal != null) {
             return refused(refusal);
         }
-        return committed(requester, new Command.RemoveMember(id))
-                .thenCompose(done -> blocking.run(() -> awaitUntil(() -> isRemovalComplete(id), settings.timeout())));
+        return blocking.run(() -> {
+            committed(requester, new Command.RemoveMember(id)).get();
+            awaitUntil(() -> isRemovalComplete(id), settings.timeout());
+        });
     }
 
     /** A member learns of its own removal from peers. It stops shortly afterwards, which leaves time to respond. */
@@ -184,11 +186,11 @@ public final class Membership {
         boolean wasLearner = members.find(id).map(Member::learner).orElse(false);
         AtomicBoolean repeated = new AtomicBoolean();
         MemberQuery query = MemberQuery.newBuilder().setId(id).build();
-        CompletableFuture<Body> response =
-                promotion.call(query, settings.timeout(), requester, () -> repeated.set(true));
         return blocking.run(() -> {
             try {
-                response.get();
+                promotion
+                        .call(query, settings.timeout(), requester, () -> repeated.set(true))
+                        .get();
                 ReadGate.passed(raft.reads()).get();
             } catch (ExecutionException refusal) {
                 // A repeated request is refused if its earlier attempt has committed.

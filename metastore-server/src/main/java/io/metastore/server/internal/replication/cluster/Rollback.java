@@ -55,9 +55,8 @@ public final class Rollback {
 
     /** Completes when a release of the level can start on every member's directory. Can be repeated. */
     public CompletableFuture<Void> prepare(Requester requester, int level) {
-        CompletableFuture<Void> valid = validate(requester, level);
         return blocking.run(() -> {
-            valid.get();
+            validate(requester, level).get();
             hold(requester, level).get();
             awaitMembers(level);
         });

@@ -238,9 +238,9 @@ public final class Services {
                 parts.account(),
                 sizeLimit(config),
                 parts.limits()::maxOperationBytes,
-                new TransactionTurns(parts.replica(), config.requestTimeout())::take);
+                new TransactionTurns(parts.replica(), config.requestTimeout(), parts.pools().timer())::take);
         UnaryCalls calls =
-                new UnaryCalls(checks, requests, budget, observers.calls(), observers.slow(), observers.audit());
+                new UnaryCalls(checks, requests, budget, observers.calls(), observers.slow(), observers.audit(), parts.pools().timer());
         ReadGate keys = parts.gate().forKeys(parts.extensions().upstream(), state);
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),

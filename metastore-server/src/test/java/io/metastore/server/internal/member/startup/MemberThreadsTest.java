@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.metastore.api.EtcdError;
 import io.metastore.api.EtcdException;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -32,12 +34,30 @@ class MemberThreadsTest {
             thread.complete(Thread.currentThread());
             new CompletableFuture<>().get();
         });
-        assertThat(thread.get().isVirtual()).isTrue();
+        assertThat(thread.get().isVirtual()).isFalse();
 
         threads.close();
 
         assertStopped(call);
         thread.get().join();
+    }
+
+    @Test
+    void callsThatTakeEveryThreadAndThenNeedAnotherCallAllComplete() {
+        CompletableFuture<Void> full = new CompletableFuture<>();
+        List<CompletableFuture<Void>> calls = Stream.generate(
+                        () -> threads.blocking().run(() -> {
+                            full.get();
+                            threads.blocking().run(() -> {}).get();
+                        }))
+                .limit(1000)
+                .toList();
+        assertThat(calls).filteredOn(call -> !call.isDone()).hasSize(64);
+        assertThat(calls.getLast().exceptionNow()).hasMessageContaining(EtcdError.TOO_MANY_REQUESTS.text());
+
+        full.complete(null);
+
+        calls.forEach(call -> call.exceptionally(refused -> null).join());
     }
 
     @Test

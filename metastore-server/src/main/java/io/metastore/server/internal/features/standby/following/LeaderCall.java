@@ -2,12 +2,12 @@ package io.metastore.server.internal.features.standby.following;
 
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
+import io.metastore.internal.concurrent.Completions;
 import io.metastore.raft.Leadership;
 import io.metastore.server.internal.net.peer.PeerMethod;
 import io.metastore.server.internal.replication.Replica;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
@@ -30,7 +30,10 @@ public record LeaderCall<Q, R>(Replica replica, PeerMethod<Q, R> method, Functio
         }
         byte[] body = method.request().encoder().apply(request);
         CompletableFuture<byte[]> response = leadership.self()
-                ? method.handle(body, handler).orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+                ? Completions.orTimeout(
+                        method.handle(body, handler),
+                        timeout,
+                        replica.peers().eventLoop().orElseThrow())
                 : replica.peers().call(leadership.leaderMemberId(), method.name(), body, timeout);
         return response.exceptionally(failure -> {
                     throw Status.UNAVAILABLE

@@ -11,6 +11,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.Status;
+import io.metastore.internal.concurrent.Completions;
 import io.metastore.server.internal.base.metrics.CallCounters;
 import io.metastore.server.internal.base.metrics.CallMetrics;
 import io.metastore.server.internal.base.metrics.slowlog.CallTimes;
@@ -35,9 +36,10 @@ import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 import io.metastore.storage.state.ResponseForecast;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -46,7 +48,7 @@ import org.jspecify.annotations.Nullable;
  * layers between frame and handler as gRPC allows.
  */
 public final class UnaryCalls {
-    private static final long MEMORY_WAIT_SECONDS = 10;
+    private static final Duration MEMORY_WAIT = Duration.ofSeconds(10);
 
     private final CallChecks checks;
     private final RequestMemory requests;
@@ -55,6 +57,7 @@ public final class UnaryCalls {
     private final SlowCalls slow;
     private final @Nullable Auditor audit;
     private final ClientVersionHeader version;
+    private final ScheduledExecutorService timer;
 
     /**
      * @param budget memory for outbound responses; a call fails if its response does not fit
@@ -66,7 +69,9 @@ public final class UnaryCalls {
             ResponseBudget budget,
             CallMetrics metrics,
             SlowCalls slow,
-            @Nullable Auditor audit) {
+            @Nullable Auditor audit,
+            ScheduledExecutorService timer) {
+        this.timer = timer;
         this.metrics = metrics;
         this.slow = slow;
         this.audit = audit;
@@ -265,7 +270,7 @@ public final class UnaryCalls {
                     return null;
                 }
             }
-            return turn.orTimeout(MEMORY_WAIT_SECONDS, TimeUnit.SECONDS).handle((granted, failure) -> {
+            return Completions.orTimeout(turn, MEMORY_WAIT, shared.timer).handle((granted, failure) -> {
                 if (failure != null || !hold(bytes)) {
                     throw shared.budget.refusal(bytes);
                 }

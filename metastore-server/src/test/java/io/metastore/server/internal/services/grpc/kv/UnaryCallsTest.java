@@ -35,6 +35,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ForkJoinPool;
 import org.junit.jupiter.api.Test;
 
 class UnaryCallsTest {
@@ -58,7 +59,8 @@ class UnaryCallsTest {
                 new ResponseBudget(new MemoryAccount(400_000), MemoryUse.RESPONSES),
                 new CallMetrics(new Metrics(), false),
                 new SlowCalls(new SlowThresholds(LONG, LONG), new SlowApplies(LONG)),
-                auditor);
+                auditor,
+                ForkJoinPool.commonPool());
     }
 
     /** A call whose response stays unread until the test signals completion. */

@@ -1,15 +1,6 @@
 package io.metastore.server.internal.process.cli;
 
-import static java.lang.foreign.ValueLayout.ADDRESS;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
-
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.FunctionDescriptor;
-import java.lang.foreign.Linker;
-import java.lang.foreign.MemoryLayout;
-import java.lang.foreign.MemorySegment;
-import java.lang.invoke.MethodHandle;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -24,21 +15,23 @@ import org.slf4j.LoggerFactory;
  * class it never preempts a request when it wakes, and with a higher nice value it gets about a sixth of another thread's share.
  * It must keep a real share, because every garbage collection waits for it to reach a safepoint. In the idle class, busy
  * neighbours would stall the member for seconds. Java has no handle on the JVM's own threads, so this finds the thread in /proc and
- * calls setpriority(2) and sched_setscheduler(2), which on Linux take the ID of a thread.
+ * runs chrt(1) and renice(1).
  */
 final class CompilerPriority {
     private static final int NICE_INCREMENT = 8;
-    private static final int PRIO_PROCESS = 0;
-    private static final int SCHED_BATCH = 3;
+    private static final int MAX_NICE = 19;
     private static final CompletableFuture<String> FAILURE = new CompletableFuture<>();
 
     private CompilerPriority() {}
 
     /** Returns at once. Call it first, because the start makes methods hot too. */
     static void start() {
-        if (Boolean.getBoolean("metastore.idle.compiler") && "Linux".equals(System.getProperty("os.name"))) {
-            Thread.ofPlatform().daemon().name("compiler-priority").start(CompilerPriority::run);
+        if (!Boolean.getBoolean("metastore.idle.compiler")) {
+            return;
         }
+        Thread thread = new Thread(CompilerPriority::run, "compiler-priority");
+        thread.setDaemon(true);
+        thread.start();
     }
 
     /** Call once logging is configured. A member works all the same, but compiles at the expense of its first requests. */
@@ -50,33 +43,27 @@ final class CompilerPriority {
     private static void run() {
         try {
             lower("C2 Compiler");
-        } catch (Throwable failure) {
+        } catch (IOException failure) {
             FAILURE.complete(failure.toString());
+        } catch (InterruptedException stopped) {
+            Thread.currentThread().interrupt();
         }
     }
 
     /** @param prefix the start of a thread's name, which Linux cuts to 15 characters */
-    static void lower(String prefix) throws Throwable {
-        String name = threadNamed(prefix);
-        int thread = Integer.parseInt(name);
-        // Linux limits the value to 19.
-        int nice = niceOf(name) + NICE_INCREMENT;
-        if ((int) function("setpriority", JAVA_INT).invokeExact(PRIO_PROCESS, thread, nice) != 0) {
-            throw new IOException("setpriority failed");
-        }
-        // A sched_param with priority 0, as the batch class requires.
-        MemorySegment parameters = Arena.ofAuto().allocate(JAVA_INT);
-        if ((int) function("sched_setscheduler", ADDRESS).invokeExact(thread, SCHED_BATCH, parameters) != 0) {
-            throw new IOException("sched_setscheduler failed");
-        }
+    static void lower(String prefix) throws IOException, InterruptedException {
+        String thread = threadNamed(prefix);
+        // Implementations of renice disagree on whether -n is an increment. Without it, the value is absolute.
+        execute("renice", Integer.toString(Math.min(MAX_NICE, niceOf(thread) + NICE_INCREMENT)), "-p", thread);
+        execute("chrt", "-b", "-p", "0", thread);
     }
 
-    /** Links {@code int name(int, int, third)} of the C library. */
-    @SuppressWarnings("restricted") // the launcher enables native access
-    private static MethodHandle function(String name, MemoryLayout third) {
-        Linker linker = Linker.nativeLinker();
-        return linker.downcallHandle(
-                linker.defaultLookup().findOrThrow(name), FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, third));
+    private static void execute(String... command) throws IOException, InterruptedException {
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        if (process.waitFor() != 0) {
+            throw new IOException(command[0] + " exited with " + process.exitValue() + ": " + output.strip());
+        }
     }
 
     /** Field 19 of proc_pid_stat(5). Field 3 follows the name. */

@@ -2,12 +2,12 @@ package io.metastore.server.internal.process.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -19,17 +19,17 @@ class CompilerPriorityTest {
     private record Scheduling(int policy, int nice) {}
 
     @Test
-    void lowersOnlyTheNamedThreadAndLeavesItAShare() throws Throwable {
+    void lowersOnlyTheNamedThreadAndLeavesItAShare() throws Exception {
+        assumeTrue(Files.isExecutable(Path.of("/usr/bin/chrt")));
         Scheduling before = scheduling();
-        try (ExecutorService named = Executors.newSingleThreadExecutor(
-                Thread.ofPlatform().name("to-be-lowered-in-a-test").factory())) {
-            named.submit(CompilerPriorityTest::scheduling).get();
-
+        FutureTask<Scheduling> lowered = new FutureTask<>(() -> {
             CompilerPriority.lower("to-be-lowered");
+            return scheduling();
+        });
 
-            assertThat(named.submit(CompilerPriorityTest::scheduling).get())
-                    .isEqualTo(new Scheduling(SCHED_BATCH, Math.min(19, before.nice() + 8)));
-        }
+        new Thread(lowered, "to-be-lowered-in-a-test").start();
+
+        assertThat(lowered.get()).isEqualTo(new Scheduling(SCHED_BATCH, Math.min(19, before.nice() + 8)));
         assertThat(scheduling()).isEqualTo(before);
     }
 

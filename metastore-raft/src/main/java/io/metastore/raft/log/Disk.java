@@ -91,8 +91,11 @@ final class Disk {
         writeFully(channel, records, position);
         long written = System.nanoTime();
         observer.written(bytes, written - start);
-        force(channel);
-        observer.synced(System.nanoTime() - written);
+        if (fsync) {
+            observer.syncing();
+            channel.force(false);
+            observer.synced(System.nanoTime() - written);
+        }
     }
 
     void forceWithMetadata(FileChannel channel) throws IOException {

@@ -13,6 +13,9 @@ public interface LogObserver {
     /** Records were written to the page cache. */
     void written(long bytes, long nanos);
 
+    /** An fsync of records begins. */
+    default void syncing() {}
+
     /** Records were fsynced. */
     void synced(long nanos);
 

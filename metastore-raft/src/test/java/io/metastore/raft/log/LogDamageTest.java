@@ -182,11 +182,13 @@ class LogDamageTest {
         byte[] durableBytes = Files.readAllBytes(file);
         Arrays.fill(durableBytes, (int) last[0], (int) last[1], (byte) 0);
         PowerCuts cuts = new PowerCuts(file, durableBytes);
-        LogOptions options = new LogOptions(SEGMENT_BYTES, SEGMENT_BYTES, false, cuts);
+        LogOptions options = new LogOptions(SEGMENT_BYTES, SEGMENT_BYTES, true, cuts);
+        Path beforeStart = temp.resolve("before-start");
+        copy(killed, beforeStart);
         SegmentedLog.open(killed, options, false).close();
         assertThat(cuts.left).isNotEmpty();
         for (byte[] left : cuts.left) {
-            copy(killed, copy);
+            copy(beforeStart, copy);
             Files.write(segmentFiles(copy).get(0), left);
             try (SegmentedLog opened = open(copy)) {
                 assertThat(opened.lastIndex()).isIn(20L, 25L);

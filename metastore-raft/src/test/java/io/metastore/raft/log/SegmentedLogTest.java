@@ -29,6 +29,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(60)
 class SegmentedLogTest {
@@ -59,8 +61,9 @@ class SegmentedLogTest {
         }
     }
 
-    @Test
-    void reportsTheEntriesOfEachFsync() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void reportsEachAppendAndOnlyRealFsyncs(boolean fsync) throws Exception {
         List<String> events = new ArrayList<>();
         LogObserver observer = new LogObserver() {
             @Override
@@ -76,12 +79,13 @@ class SegmentedLogTest {
                 events.add(firstIndex + "-" + lastIndex);
             }
         };
-        try (SegmentedLog log = SegmentedLog.open(dir, new LogOptions(1 << 20, 1 << 20, false, observer), false)) {
+        try (SegmentedLog log = SegmentedLog.open(dir, new LogOptions(1 << 20, 1 << 20, fsync, observer), false)) {
             events.clear();
             append(log, 10, 1, 100);
             append(log, 11, 1, 100);
 
-            assertThat(events).containsExactly("synced", "1-10", "synced", "11-11");
+            assertThat(events)
+                    .isEqualTo(fsync ? List.of("synced", "1-10", "synced", "11-11") : List.of("1-10", "11-11"));
         }
     }
 

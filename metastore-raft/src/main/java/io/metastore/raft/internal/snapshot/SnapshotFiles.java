@@ -242,7 +242,9 @@ public final class SnapshotFiles {
             syncNanos += force(dir);
         }
         syncNanos += force(snapshot);
-        observer.snapshotSynced(syncNanos);
+        if (fsync) {
+            observer.snapshotSynced(syncNanos);
+        }
         return files;
     }
 

@@ -86,6 +86,10 @@ public final class RaftMetrics implements RaftObserver {
     public void written(long bytes, long nanos) {
         writtenBytes.add(bytes);
         writes.accept(nanos);
+    }
+
+    @Override
+    public void syncing() {
         fsync.start(System.nanoTime());
     }
 

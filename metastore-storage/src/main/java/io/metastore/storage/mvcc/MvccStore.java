@@ -137,16 +137,6 @@ public final class MvccStore implements AutoCloseable {
      * Reads one chunk of a large range. The query must be key-ordered, unfiltered and at a pinned
      * revision (above 0).
      * @param from the chunk's first key: the query's start, then {@link RangePage#next}
-     * @param maxKeys the key limit; the chunk also ends with the entry that reaches half the read
-     * memory limit
-     */
-    public RangePage page(RangeQuery query, Key from, int maxKeys) {
-        return page(query, from, maxKeys, state.config().maxReadBytes() / 2);
-    }
-
-    /**
-     * Reads a chunk of another size.
-     *
      * @param maxBytes the chunk ends with the entry that reaches this size
      */
     public RangePage page(RangeQuery query, Key from, int maxKeys, long maxBytes) {
@@ -170,6 +160,15 @@ public final class MvccStore implements AutoCloseable {
                 state,
                 txn -> PublishedView.at(txn, revision <= 0 ? txn.revision() : revision)
                         .count(range));
+    }
+
+    /**
+     * Counts a range of which a paged list has read a part, and remembers the count for its next page.
+     *
+     * @param passed the number of the range's keys before {@code from}, a key that the list has reached
+     */
+    public long countPaged(KeyRange range, long revision, Key from, long passed) {
+        return ReadTxn.run(state, txn -> PublishedView.at(txn, revision).countPaged(range, false, from, passed));
     }
 
     /**

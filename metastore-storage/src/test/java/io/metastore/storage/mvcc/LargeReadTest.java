@@ -77,7 +77,8 @@ class LargeReadTest {
         assertThat(store.range(all().setLimit(50).build()).getKvsCount()).isEqualTo(50);
 
         RangeQuery asStream = RangeQuery.fromRequest(all().setRevision(2).build());
-        RangePage part = store.mvcc.page(asStream, Key.of("k"), Integer.MAX_VALUE);
+        RangePage part = store.mvcc.page(
+                asStream, Key.of("k"), Integer.MAX_VALUE, store.mvcc.config().maxReadBytes() / 2);
         assertThat(part.kvs()).isBetween(30, 60);
     }
 

@@ -201,7 +201,7 @@ public final class Services {
         for (BindableService service : List.of(
                 clusterService(parts),
                 new LockService(parts.self(), waiting, parts.pools().timer()),
-                new ElectionService(parts.self(), waiting, parts.pools().timer()))) {
+                new ElectionService(parts.self(), waiting, parts.pools().timer(), responses(parts)))) {
             usual.add(ServerInterceptors.intercept(service, accessWithCredentials, checks));
         }
         usual.forEach(service ->
@@ -228,19 +228,30 @@ public final class Services {
         return services;
     }
 
+    private static ResponseBudget responses(Parts parts) {
+        return new ResponseBudget(parts.account(), MemoryUse.RESPONSES);
+    }
+
     private static KvService kvService(Parts parts, CallChecks checks, ClientWrites writes) {
         ServerConfig config = parts.config();
         StateMachine state = parts.replica().state();
         Observers observers = parts.observers();
 
-        ResponseBudget budget = new ResponseBudget(parts.account(), MemoryUse.RESPONSES);
+        ResponseBudget budget = responses(parts);
         RequestMemory requests = new RequestMemory(
                 parts.account(),
                 sizeLimit(config),
                 parts.limits()::maxOperationBytes,
-                new TransactionTurns(parts.replica(), config.requestTimeout(), parts.pools().timer())::take);
-        UnaryCalls calls =
-                new UnaryCalls(checks, requests, budget, observers.calls(), observers.slow(), observers.audit(), parts.pools().timer());
+                new TransactionTurns(
+                        parts.replica(), config.requestTimeout(), parts.pools().timer())::take);
+        UnaryCalls calls = new UnaryCalls(
+                checks,
+                requests,
+                budget,
+                observers.calls(),
+                observers.slow(),
+                observers.audit(),
+                parts.pools().timer());
         ReadGate keys = parts.gate().forKeys(parts.extensions().upstream(), state);
         RangeStreamCalls streams = new RangeStreamCalls(
                 state.store(),
@@ -327,7 +338,8 @@ public final class Services {
                 parts.access(),
                 parts.handover(),
                 downgrades,
-                parts.learner());
+                parts.learner(),
+                responses(parts));
     }
 
     private static AuthService authService(Parts parts) {

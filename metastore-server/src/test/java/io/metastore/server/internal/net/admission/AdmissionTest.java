@@ -17,19 +17,26 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthRoleDeleteRequest;
+import io.metastore.api.rpc.CampaignRequest;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.Compare;
+import io.metastore.api.rpc.ElectionGrpc;
 import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.LeaderKey;
+import io.metastore.api.rpc.LeaderRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseKeepAliveResponse;
 import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.LockRequest;
+import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.api.rpc.MemberUpdateRequest;
+import io.metastore.api.rpc.ProclaimRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.PutResponse;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RequestOp;
+import io.metastore.api.rpc.SnapshotRequest;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.UnlockRequest;
 import io.metastore.api.rpc.WatchCancelRequest;
@@ -111,6 +118,52 @@ class AdmissionTest {
         assertThat(Futures.allAsList(puts).get()).hasSize(30);
         awaitMetric("used_bytes", "requests", 0);
         awaitMetric("used_bytes", "buffered_input", 0);
+    }
+
+    @Test
+    void unreadSnapshotHoldsMemoryUntilItIsCanceled() throws Exception {
+        start(Map.of());
+        KVGrpc.newBlockingStub(channel).put(put(MEGABYTE));
+
+        var snapshot = new Call<>(MaintenanceGrpc.getSnapshotMethod(), 0);
+        snapshot.call.sendMessage(SnapshotRequest.getDefaultInstance());
+        snapshot.call.halfClose();
+        awaitMetric("used_bytes", "responses", 2 << 20);
+
+        snapshot.call.cancel("enough", null);
+        awaitMetric("used_bytes", "responses", 0);
+    }
+
+    @Test
+    void unreadObserverHoldsMemoryForOneValueAndLaterReceivesAll() throws Exception {
+        start(Map.of());
+        var election = ElectionGrpc.newBlockingStub(member.channel());
+        ByteString value = ByteString.copyFrom(new byte[MEGABYTE / 4]);
+        LeaderKey leader = election.campaign(CampaignRequest.newBuilder()
+                        .setName(KEY)
+                        .setValue(value)
+                        .build())
+                .getLeader();
+        LeaderRequest request = LeaderRequest.newBuilder().setName(KEY).build();
+        long charge = 2L * election.leader(request).getSerializedSize();
+
+        var observer = new Call<>(ElectionGrpc.getObserveMethod(), 0);
+        observer.call.sendMessage(request);
+        observer.call.halfClose();
+        awaitMetric("used_bytes", "responses", charge);
+        for (int i = 0; i < 20; i++) {
+            election.proclaim(ProclaimRequest.newBuilder()
+                    .setLeader(leader)
+                    .setValue(value)
+                    .build());
+        }
+        awaitMetric("used_bytes", "responses", charge);
+
+        observer.call.request(21);
+        for (int version = 1; version <= 21; version++) {
+            assertThat(observer.responses.take().getKv().getVersion()).isEqualTo(version);
+        }
+        awaitMetric("used_bytes", "responses", 0);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.metastore.server.internal.services.grpc.admin;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.grpc.Context;
 import io.grpc.Grpc;
 import io.grpc.Status;
 import io.grpc.inprocess.InProcessSocketAddress;
@@ -40,6 +41,7 @@ import io.metastore.server.internal.replication.compaction.Defragmenter;
 import io.metastore.server.internal.services.grpc.auth.Access;
 import io.metastore.server.internal.services.grpc.auth.Credentials;
 import io.metastore.server.internal.services.grpc.wire.GrpcErrors;
+import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.server.internal.services.grpc.wire.ResponseHeaders;
 import io.metastore.server.internal.services.grpc.wire.UnaryResponse;
 import io.metastore.storage.internal.Refusal;
@@ -52,6 +54,7 @@ import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.net.SocketAddress;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.RejectedExecutionException;
@@ -78,6 +81,7 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
     private final LeadershipTransfer handover;
     private final Downgrades downgrades;
     private final BooleanSupplier learner;
+    private final ResponseBudget budget;
 
     public MaintenanceService(
             Replica replica,
@@ -90,7 +94,9 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
             Access access,
             LeadershipTransfer handover,
             Downgrades downgrades,
-            BooleanSupplier learner) {
+            BooleanSupplier learner,
+            ResponseBudget budget) {
+        this.budget = budget;
         this.state = replica.state();
         this.raft = replica.raft();
         this.proposer = replica.proposer();
@@ -294,7 +300,23 @@ public final class MaintenanceService extends MaintenanceGrpc.MaintenanceImplBas
         ServerCallStreamObserver<SnapshotResponse> call = (ServerCallStreamObserver<SnapshotResponse>) client;
         SnapshotDigest digest = new SnapshotDigest(readers, state::appliedIndex);
         new SnapshotStream(() -> state.backup(version), version, admin, call, digest, isOverNetwork())
-                .start(snapshotBarrier.pass(call::isCancelled));
+                .start(snapshotBarrier
+                        .pass(call::isCancelled)
+                        .thenCombine(reserveForCall(SnapshotStream.QUEUED_BYTES), (current, _) -> current));
+    }
+
+    /** Completes once the current call has this memory, which it keeps until it has closed. */
+    private CompletableFuture<Void> reserveForCall(long bytes) {
+        CompletableFuture<Void> turn = budget.reserve(bytes);
+        Context.current()
+                .addListener(
+                        closed -> {
+                            if (!turn.cancel(false)) {
+                                budget.give(bytes);
+                            }
+                        },
+                        Runnable::run);
+        return turn;
     }
 
     /**

@@ -47,6 +47,9 @@ final class SnapshotStream {
      */
     private static final int PARTS_PER_STEP = 32;
 
+    /** The most that the transport queues for a client that does not read. */
+    static final int QUEUED_BYTES = READY_BYTES + PARTS_PER_READY_CHECK * PART_BYTES;
+
     private final Supplier<Backup> source;
     private final String version;
     private final Executor admin;

@@ -21,6 +21,7 @@ import io.metastore.api.rpc.ResignRequest;
 import io.metastore.api.rpc.ResignResponse;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
+import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.server.internal.services.grpc.wire.UnaryResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
@@ -32,9 +33,12 @@ import java.util.concurrent.ScheduledExecutorService;
 public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private final Channel member;
     private final WaitingCalls waiting;
+    private final ResponseBudget budget;
     private final ScheduledExecutorService timer;
 
-    public ElectionService(Channel member, WaitingCalls waiting, ScheduledExecutorService timer) {
+    public ElectionService(
+            Channel member, WaitingCalls waiting, ScheduledExecutorService timer, ResponseBudget budget) {
+        this.budget = budget;
         this.timer = timer;
         this.waiting = waiting;
         this.member = member;
@@ -69,15 +73,15 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                     }
                     LeaderKey leader = candidate.build();
                     CampaignResponse won = CampaignResponse.newBuilder()
-                    .setHeader(campaignResult.getHeader())
-                    .setLeader(leader)
-                    .build();
-            // The key of an earlier call that has failed can be withdrawn just before this call rewrites it.
-            return revalue(self, campaignResult, leader, request.getValue())
-                    .thenCompose(exists -> exists
-                            ? await(self, waiter, leader).thenApply(turn -> won)
-                            : campaign(self, waiter, request, lease));
-        });
+                            .setHeader(campaignResult.getHeader())
+                            .setLeader(leader)
+                            .build();
+                    // The key of an earlier call that has failed can be withdrawn just before this call rewrites it.
+                    return revalue(self, campaignResult, leader, request.getValue())
+                            .thenCompose(exists -> exists
+                                    ? await(self, waiter, leader).thenApply(turn -> won)
+                                    : campaign(self, waiter, request, lease));
+                });
     }
 
     private static TxnRequest campaignTxn(ByteString key, ByteString value, long lease) {
@@ -138,7 +142,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
                     if (!proclaimed.getSucceeded()) {
                         throw EtcdError.ELECTION_NOT_LEADER.exception();
                     }
-                    return ProclaimResponse.newBuilder().setHeader(proclaimed.getHeader()).build();
+                    return ProclaimResponse.newBuilder()
+                            .setHeader(proclaimed.getHeader())
+                            .build();
                 })
                 .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
     }
@@ -146,9 +152,9 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
     private static CompletableFuture<TxnResponse> proclaim(
             LocalClient self, LeaderKey leader, long lease, ByteString value) {
         return self.txn(TxnRequest.newBuilder()
-                        .addCompare(LocalClient.created(leader.getKey(), leader.getRev()))
-                        .addSuccess(put(leader.getKey(), value, lease))
-                        .build());
+                .addCompare(LocalClient.created(leader.getKey(), leader.getRev()))
+                .addSuccess(put(leader.getKey(), value, lease))
+                .build());
     }
 
     @Override
@@ -169,7 +175,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
     @Override
     public void observe(LeaderRequest request, StreamObserver<LeaderResponse> client) {
-        new ObserveStream(LocalClient.ofCaller(member, timer), request.getName(), (ServerCallStreamObserver<
+        new ObserveStream(LocalClient.ofCaller(member, timer), budget, request.getName(), (ServerCallStreamObserver<
                                 LeaderResponse>)
                         client)
                 .start();

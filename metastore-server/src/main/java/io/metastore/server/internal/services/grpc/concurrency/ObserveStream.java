@@ -13,6 +13,7 @@ import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.internal.services.grpc.wire.GrpcErrors;
+import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -29,12 +30,16 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>All fields are confined to {@code syncContext}, which serializes callbacks from all threads. The watch is paused while
- * the client does not read.
+ * the client does not read, and no event is kept for it.
  */
 final class ObserveStream {
     private static final Logger LOG = LoggerFactory.getLogger(ObserveStream.class);
 
+    /** The transport queues this much and one more response. A larger response needs a reservation. */
+    private static final int READY_BYTES = 1 << 10;
+
     private final LocalClient member;
+    private final ResponseBudget budget;
     private final ByteString name;
     private final ServerCallStreamObserver<LeaderResponse> client;
     private final SynchronizationContext syncContext;
@@ -42,9 +47,17 @@ final class ObserveStream {
     private @Nullable LocalWatch watch;
     private boolean held;
     private boolean stopped;
+    private long reservedBytes;
+    /** Repeats a step whose response the transport could not take. */
+    private @Nullable Runnable whenReady;
 
-    ObserveStream(LocalClient member, ByteString name, ServerCallStreamObserver<LeaderResponse> client) {
+    ObserveStream(
+            LocalClient member,
+            ResponseBudget budget,
+            ByteString name,
+            ServerCallStreamObserver<LeaderResponse> client) {
         this.member = member;
+        this.budget = budget;
         this.name = name;
         this.client = client;
         this.syncContext = new SynchronizationContext((thread, failure) -> {
@@ -54,7 +67,13 @@ final class ObserveStream {
     }
 
     void start() {
-        client.setOnCancelHandler(() -> syncContext.execute(this::stop));
+        Runnable closed = () -> syncContext.execute(() -> {
+            stop();
+            releaseMemory();
+        });
+        client.setOnReadyThreshold(READY_BYTES);
+        client.setOnCancelHandler(closed);
+        client.setOnCloseHandler(closed);
         client.setOnReadyHandler(() -> syncContext.execute(this::resumeReading));
         syncContext.execute(this::readLeader);
     }
@@ -104,10 +123,13 @@ final class ObserveStream {
     }
 
     private void follow(ResponseHeader header, KeyValue leader) {
-        sendLeader(header, leader);
-        watch(
-                WatchCreateRequest.newBuilder().setKey(leader.getKey()).setStartRevision(header.getRevision() + 1),
-                this::followed);
+        if (trySend(header, leader, this::readLeader)) {
+            follow(leader.getKey(), header.getRevision() + 1);
+        }
+    }
+
+    private void follow(ByteString key, long revision) {
+        watch(WatchCreateRequest.newBuilder().setKey(key).setStartRevision(revision), this::followed);
     }
 
     private void followed(WatchResponse response) {
@@ -117,14 +139,42 @@ final class ObserveStream {
                 readLeader();
                 return;
             }
-            sendLeader(response.getHeader(), event.getKv());
+            ByteString key = event.getKv().getKey();
+            long revision = event.getKv().getModRevision();
+            if (!trySend(response.getHeader(), event.getKv(), () -> follow(key, revision))) {
+                return;
+            }
         }
         resumeReading();
     }
 
-    private void sendLeader(ResponseHeader header, KeyValue leader) {
-        client.onNext(
-                LeaderResponse.newBuilder().setHeader(header).setKv(leader).build());
+    private boolean trySend(ResponseHeader header, KeyValue leader, Runnable again) {
+        if (!client.isReady()) {
+            closeWatch();
+            whenReady = again;
+            return false;
+        }
+        releaseMemory();
+        LeaderResponse response =
+                LeaderResponse.newBuilder().setHeader(header).setKv(leader).build();
+        int bytes = response.getSerializedSize();
+        if (bytes >= READY_BYTES) {
+            if (!budget.take(bytes)) {
+                stop();
+                client.onError(GrpcErrors.statusOf(budget.refusal(bytes)).asRuntimeException());
+                return false;
+            }
+            reservedBytes = bytes;
+        }
+        client.onNext(response);
+        return true;
+    }
+
+    private void releaseMemory() {
+        if (reservedBytes > 0) {
+            budget.give(reservedBytes);
+            reservedBytes = 0;
+        }
     }
 
     private void watch(WatchCreateRequest.Builder request, Consumer<WatchResponse> events) {
@@ -163,7 +213,15 @@ final class ObserveStream {
      * Requests the next watch response if the previous one was handled and the transport is ready.
      */
     private void resumeReading() {
-        if (held && watch != null && client.isReady()) {
+        if (stopped || !client.isReady()) {
+            return;
+        }
+        releaseMemory();
+        Runnable step = whenReady;
+        whenReady = null;
+        if (step != null) {
+            step.run();
+        } else if (held && watch != null) {
             held = false;
             watch.next();
         }

@@ -1,5 +1,7 @@
 package io.metastore.server.internal.services.grpc.kv;
 
+import static java.util.Objects.requireNonNull;
+
 import io.metastore.api.rpc.RangeRequest.SortTarget;
 import io.metastore.storage.mvcc.Key;
 import io.metastore.storage.mvcc.MvccStore;
@@ -9,67 +11,56 @@ import io.metastore.storage.mvcc.RangeResult;
 import io.metastore.storage.mvcc.ResponseBody;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Reads a large range in chunks at one revision. Each chunk's key count is derived from the
- * previous chunk's size, so chunks converge on a target size. Not thread-safe.
- */
+/** Reads a large range in chunks at one revision. As in etcd, the first chunks are small. Not thread-safe. */
 final class RangeChunks {
     private static final int FIRST_KEYS = 10;
     private static final int MAX_KEYS = 1 << 20;
 
     private final MvccStore store;
     private final RangeQuery query;
-    private final int targetBytes;
-    private final long count;
+    private final int chunkBytes;
     private long left;
     private int keys;
     private @Nullable Key next;
+    private long count;
 
     /**
-     * Counts the range.
      * @param query at a pinned revision
-     * @param targetBytes chunks are between half and twice this size
+     * @param chunkBytes a chunk in key order ends with the entry that reaches this size
      */
-    RangeChunks(MvccStore store, RangeQuery query, int targetBytes) {
+    RangeChunks(MvccStore store, RangeQuery query, int chunkBytes) {
         this.store = store;
         this.query = query;
-        this.targetBytes = targetBytes;
-        this.count = store.count(query.range(), query.revision());
+        this.chunkBytes = chunkBytes;
         this.left = query.limit() > 0 ? query.limit() : Long.MAX_VALUE;
-        // As in etcd, a negative limit requests a single chunk, if it fits in memory.
-        this.keys = query.limit() < 0 ? Integer.MAX_VALUE : FIRST_KEYS;
-        this.next = query.countOnly() ? null : query.range().start();
+        // As in etcd, a negative limit requests a single chunk, if it fits.
+        this.keys = query.limit() < 0 ? MAX_KEYS : FIRST_KEYS;
+        this.next = query.range().start();
     }
 
-    /**
-     * Returns the next chunk's entries; none for a count-only request.
-     */
+    /** Returns the next chunk's entries. The range must not be complete. */
     ResponseBody read() {
-        Key from = next;
-        if (from == null) {
-            return ResponseBody.EMPTY;
+        Key from = requireNonNull(next);
+        if (query.countOnly() || query.target() != SortTarget.KEY) {
+            return readWhole(from);
         }
-        if (query.target() != SortTarget.KEY) {
-            return readSorted(from);
-        }
-        RangePage page = store.page(query, from, (int) Math.min(keys, left));
+        RangePage page = store.page(query, from, (int) Math.min(keys, left), chunkBytes);
         left -= page.kvs();
         next = page.next();
-        long bytes = page.body().size();
-        if (bytes < targetBytes / 2) {
-            keys = Math.min(keys, MAX_KEYS / 2) * 2;
-        } else if (bytes > targetBytes * 2L) {
-            keys = Math.max(keys / 2, 1);
-        }
+        keys = Math.min(2 * page.kvs(), MAX_KEYS);
+        count = left == 0 && next != null
+                ? store.countPaged(query.range(), query.revision(), from, count)
+                : count + page.kvs();
         return page.body();
     }
 
-    /** A sort needs the whole range, so the only chunk is the response to a Range. The stream repeats its count. */
-    private ResponseBody readSorted(Key from) {
-        RangeResult sorted = store.range(query);
+    /** A sort or a count needs the whole range, so the only chunk is the response to a Range. The stream repeats its count. */
+    private ResponseBody readWhole(Key from) {
+        RangeResult whole = store.range(query);
         left = 0;
-        next = sorted.more() ? from : null;
-        return sorted.body();
+        next = whole.more() ? from : null;
+        count = whole.count();
+        return whole.body();
     }
 
     /**
@@ -87,7 +78,7 @@ final class RangeChunks {
     }
 
     /**
-     * The number of keys in the whole range, regardless of the limit.
+     * The number of keys in the whole range, regardless of the limit. Valid once the range is complete.
      */
     long count() {
         return count;

@@ -47,7 +47,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * KV.RangeStream: streams a large range in chunks at one revision, with flow control (etcd:
  * v3rpc/key.go).
- * <p>The read pool reads a chunk when less than one target-sized chunk is queued in the transport.
+ * <p>The read pool reads a chunk when less than one chunk is queued in the transport.
  * Reading thus overlaps with sending, and stops for a stalled client.
  */
 public final class RangeStreamCalls {
@@ -68,7 +68,8 @@ public final class RangeStreamCalls {
     private final Access access;
     private final CallChecks checks;
     private final LeaderMonitor leader;
-    private final int targetBytes;
+    private final int maxValueBytes;
+    private final int chunkBytes;
     private final ResponseBudget budget;
     private final CallCounters counters;
     private final ClientVersionHeader version;
@@ -76,7 +77,7 @@ public final class RangeStreamCalls {
 
     /**
      * @param lane returns the executor for the reads of a client
-     * @param targetBytes the target chunk size; chunks are between half and twice this size
+     * @param maxValueBytes the size of the largest value, by which a chunk can exceed its size
      * @param budget memory for outbound chunks; a stream waits for it before its first read
      * @param audit null if auditing is disabled
      */
@@ -88,7 +89,7 @@ public final class RangeStreamCalls {
             Access access,
             CallChecks checks,
             LeaderMonitor leader,
-            int targetBytes,
+            int maxValueBytes,
             ResponseBudget budget,
             CallMetrics metrics,
             @Nullable Auditor audit) {
@@ -102,7 +103,8 @@ public final class RangeStreamCalls {
         this.access = access;
         this.checks = checks;
         this.leader = leader;
-        this.targetBytes = targetBytes;
+        this.maxValueBytes = maxValueBytes;
+        this.chunkBytes = maxValueBytes / 2;
         this.budget = budget;
     }
 
@@ -110,7 +112,7 @@ public final class RangeStreamCalls {
         return (call, metadata) -> {
             long start = counters.started();
             version.count(metadata, DESCRIPTOR.getType());
-            call.setOnReadyThreshold(targetBytes);
+            call.setOnReadyThreshold(chunkBytes);
             call.request(2);
             CallRecord record = null;
             if (audit != null) {
@@ -209,7 +211,7 @@ public final class RangeStreamCalls {
                         end(GrpcErrors.statusOf(refusal));
                         return;
                     }
-                    awaitMemory();
+                    awaitMemory(2L * chunkBytes + maxValueBytes); // a chunk in the transport, and one being read
                 };
                 if (original.getSerializable()) {
                     start.run();
@@ -249,9 +251,8 @@ public final class RangeStreamCalls {
             }
         }
 
-        /** Reserves one chunk in the transport and one being read, for the whole stream. */
-        private void awaitMemory() {
-            long bytes = 2L * targetBytes;
+        /** Reserves memory for the rest of the stream. */
+        private void awaitMemory(long bytes) {
             CompletableFuture<Void> next = budget.reserve(bytes);
             synchronized (this) {
                 turn = next;
@@ -343,13 +344,17 @@ public final class RangeStreamCalls {
         private RangeChunks begin(RangeQuery rangeRequest) {
             headerRevision = store.currentRevision();
             RangeQuery pinned = rangeRequest.revision() > 0 ? rangeRequest : rangeRequest.atRevision(headerRevision);
-            RangeChunks chunks = new RangeChunks(store, pinned, targetBytes);
+            RangeChunks chunks = new RangeChunks(store, pinned, chunkBytes);
             parts = chunks;
             return chunks;
         }
 
         private void send(RangeChunks range) {
             ResponseBody kvs = range.read();
+            if (!tryReserve(kvs.size())) {
+                parts = null; // as with Range, a waiting call holds no data, and reads again
+                return;
+            }
             if (!range.isComplete()) {
                 message(NO_HEADER, kvs);
                 return;
@@ -362,6 +367,22 @@ public final class RangeStreamCalls {
             message(headers.field(headerRevision), body);
             finalCheck.run();
             end(Status.OK);
+        }
+
+        /** Returns false if the stream must wait for more memory. Only a first chunk can, which is large if it is sorted. */
+        private boolean tryReserve(long bytes) {
+            synchronized (this) {
+                // A range may have grown a little while its read waited.
+                if (sent > 0 || bytes <= held + held / 8) {
+                    return true;
+                }
+                releaseMemory();
+                started = false;
+            }
+            awaitMemory(bytes);
+            synchronized (this) {
+                return started;
+            }
         }
 
         private void message(byte[] header, ResponseBody rest) {
@@ -387,7 +408,7 @@ public final class RangeStreamCalls {
          * Raises the reservation if the latest chunk and the bytes that may still be queued exceed it.
          */
         private void take(long bytes) {
-            long queued = Math.min(sent, targetBytes) + bytes;
+            long queued = Math.min(sent, chunkBytes) + bytes;
             sent += bytes;
             if (queued > held) {
                 budget.charge(queued);

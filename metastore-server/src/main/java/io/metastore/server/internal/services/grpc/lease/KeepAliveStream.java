@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * completes the call after the last response. A failed renewal fails the call with its error.
  */
 final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
+    /** A response takes six times its size on the heap while the transport queues it, and gRPC's default would queue 700. */
+    private static final int READY_BYTES = 1 << 10;
+
     private static final class Request {
         boolean done;
         boolean setAside;
@@ -53,10 +56,13 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     /** For each lease that is being renewed, the requests that arrived since. They share its next renewal. */
     private final Map<Long, List<Request>> renewing = new HashMap<>();
 
+    /** Responses that wait for the transport. */
+    private final Queue<LeaseKeepAliveResponse> unsent = new ArrayDeque<>();
+
     /** Requests that are being renewed, or whose response is not sent yet. */
     private int held;
 
-    /** The held requests that are done. */
+    /** The held requests that are done, but wait for an earlier one. */
     private int blocked;
 
     private boolean requested = true;
@@ -75,6 +81,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         this.window = window;
         this.afterStall = afterStall;
         client.disableAutoRequest();
+        client.setOnReadyThreshold(READY_BYTES);
         client.setOnReadyHandler(() -> run(() -> {}));
         client.setOnCancelHandler(() -> run(this::close));
         client.request(1);
@@ -147,6 +154,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         while (!inOrder.isEmpty() && inOrder.element().done) {
             respond(inOrder.remove());
         }
+        send();
         if (blocked > 0 && !stallCheckDue) {
             stallCheckDue = true;
             Request first = inOrder.element();
@@ -180,18 +188,28 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     }
 
     private void respond(Request request) {
-        held--;
         blocked--;
+        if (request.response != null && !closed) {
+            unsent.add(request.response);
+            return;
+        }
+        held--;
         if (request.failure != null) {
             fail(request.failure);
-        } else if (!closed) {
-            client.onNext(request.response);
+        }
+    }
+
+    private void send() {
+        while (!unsent.isEmpty() && client.isReady()) {
+            held--;
+            client.onNext(unsent.remove());
         }
     }
 
     private void fail(Throwable failure) {
         if (!closed) {
             Status status = GrpcErrors.statusOf(failure);
+            send();
             close();
             client.onError(status.asRuntimeException());
         }
@@ -201,7 +219,8 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private void close() {
         closed = true;
         inOrder.clear();
-        held -= blocked;
+        held -= blocked + unsent.size();
+        unsent.clear();
         blocked = 0;
     }
 }

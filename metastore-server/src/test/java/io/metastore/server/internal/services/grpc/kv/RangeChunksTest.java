@@ -50,14 +50,14 @@ class RangeChunksTest {
     void chunksGrowTowardsTheTargetSize() throws Exception {
         put(100, 100);
 
-        assertThat(read(all(RangeRequest.newBuilder(), 5_000))).containsExactly(10, 20, 40, 30);
+        assertThat(read(all(RangeRequest.newBuilder(), 10_000))).containsExactly(10, 20, 40, 30);
     }
 
     @Test
-    void chunksShrinkTowardsTheTargetSize() throws Exception {
-        put(20, 1_000);
+    void chunksOfLargeValuesEndAtTheTargetSize() throws Exception {
+        put(7, 1_000);
 
-        assertThat(read(all(RangeRequest.newBuilder(), 2_000))).containsExactly(10, 5, 2, 2, 1);
+        assertThat(read(all(RangeRequest.newBuilder(), 2_000))).containsExactly(2, 2, 2, 1);
     }
 
     @Test
@@ -71,11 +71,28 @@ class RangeChunksTest {
     }
 
     @Test
+    void eachPageOfAListCountsTheRestOfItsRange() throws Exception {
+        put(100, 1);
+        for (int first = 0; first < 100; first += 25) {
+            RangeRequest page = RangeRequest.newBuilder()
+                    .setKey(copyFromUtf8("k%02d".formatted(first)))
+                    .setRangeEnd(copyFromUtf8("l"))
+                    .setRevision(state.store().currentRevision())
+                    .setLimit(25)
+                    .build();
+            RangeChunks range = new RangeChunks(state.store(), RangeQuery.fromRequest(page), 5_000);
+
+            assertThat(read(range)).containsExactly(10, 15);
+            assertThat(range.count()).isEqualTo(100 - first);
+        }
+    }
+
+    @Test
     void countOnlyReturnsNoKeys() throws Exception {
         put(20, 100);
         RangeChunks range = all(RangeRequest.newBuilder().setCountOnly(true), 5_000);
 
-        assertThat(read(range)).isEmpty();
+        assertThat(read(range)).containsExactly(0);
         assertThat(range.hasMore()).isFalse();
         assertThat(range.count()).isEqualTo(20);
     }

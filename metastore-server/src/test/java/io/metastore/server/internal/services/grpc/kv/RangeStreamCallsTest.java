@@ -9,6 +9,7 @@ import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.api.rpc.RangeRequest.SortTarget;
 import io.metastore.server.internal.base.auth.NoTokens;
 import io.metastore.server.internal.base.memory.MemoryAccount;
 import io.metastore.server.internal.base.memory.MemoryUse;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests streams with a first chunk of about 80,000 bytes and a second of 40,000. */
+/** Tests streams of a range of 120,000 bytes. */
 class RangeStreamCallsTest {
     private static final int KEYS = 15;
     private static final int VALUE_BYTES = 8_000;
@@ -44,9 +45,9 @@ class RangeStreamCallsTest {
     private final ResponseBudget budget = new ResponseBudget(new MemoryAccount(400_000), MemoryUse.RESPONSES);
     private final AtomicBoolean leaderKnown = new AtomicBoolean(true);
     private final LeaderMonitor leader = new LeaderMonitor(leaderKnown::get);
-    private final RangeStreamCalls calls = callsWithPartsOf(20_000);
+    private final RangeStreamCalls calls = callsForValuesUpTo(40_000);
 
-    private RangeStreamCalls callsWithPartsOf(int targetBytes) {
+    private RangeStreamCalls callsForValuesUpTo(int maxValueBytes) {
         return new RangeStreamCalls(
                 state.store(),
                 new ReadGate(null),
@@ -59,7 +60,7 @@ class RangeStreamCallsTest {
                         () -> CompletableFuture.completedFuture(null)),
                 new CallChecks(() -> false, leader, 1 << 20),
                 leader,
-                targetBytes,
+                maxValueBytes,
                 budget,
                 new CallMetrics(new Metrics(), false),
                 null);
@@ -147,10 +148,16 @@ class RangeStreamCallsTest {
 
     private static ServerCall.Listener<Request<RangeRequest>> sendRequest(
             RangeStreamCalls calls, Call call, Metadata headers) {
+        return sendRequest(calls, call, headers, SortTarget.KEY);
+    }
+
+    private static ServerCall.Listener<Request<RangeRequest>> sendRequest(
+            RangeStreamCalls calls, Call call, Metadata headers, SortTarget target) {
         var listener = calls.handler().startCall(call, headers);
         RangeRequest request = RangeRequest.newBuilder()
                 .setKey(copyFromUtf8("k"))
                 .setRangeEnd(copyFromUtf8("l"))
+                .setSortTarget(target)
                 .setSerializable(true)
                 .build();
         listener.onMessage(new Request<>(request, null, request.getSerializedSize()));
@@ -175,10 +182,31 @@ class RangeStreamCallsTest {
     }
 
     @Test
+    void sortedStreamWaitsForTheMemoryOfItsWholeResponse() {
+        RangeStreamCalls small = callsForValuesUpTo(2_000);
+        Call first = new Call(Client.READS);
+        Call second = new Call(Client.READS);
+        var other = sendRequest(small, new Call(Client.DOES_NOT_READ), new Metadata());
+
+        var waiting = sendRequest(small, first, new Metadata(), SortTarget.MOD);
+        var next = sendRequest(small, second, new Metadata(), SortTarget.MOD);
+        assertThat(first.parts).isZero();
+        other.onCancel();
+        assertThat(first.sentBytes).isGreaterThan(KEYS * VALUE_BYTES);
+        assertThat(second.parts).isZero();
+        waiting.onComplete();
+        next.onComplete();
+
+        assertThat(second.closeStatuses).containsExactly(Status.OK);
+        assertThat(second.sentBytes).isEqualTo(first.sentBytes);
+        assertThat(budget.held()).isZero();
+    }
+
+    @Test
     void nextChunkIsReadWhileThePreviousIsInFlight() {
         Call call = new Call(Client.DOES_NOT_READ);
 
-        var unread = sendRequest(callsWithPartsOf(100_000), call, new Metadata());
+        var unread = sendRequest(callsForValuesUpTo(200_000), call, new Metadata());
 
         assertThat(call.parts).isEqualTo(2);
         assertThat(budget.held()).isGreaterThanOrEqualTo(call.sentBytes);

@@ -21,6 +21,9 @@ class KeepAliveStreamTest {
     private final RenewalWindows windows = new RenewalWindows(2000);
     private int requested;
     private boolean completed;
+    private int readyThreshold = 32 << 10; // gRPC's default
+    private boolean clientReads = true;
+    private Runnable onReady = () -> {};
 
     @Test
     void renewsConcurrentlyAndRespondsInRequestOrder() {
@@ -84,6 +87,20 @@ class KeepAliveStreamTest {
         assertThat(fill(open(), 20_000)).isEqualTo(758);
     }
 
+    @Test
+    void responsesThatAClientDoesNotReadStayInItsWindow() {
+        clientReads = false;
+        int window = fill(open(), 0);
+
+        finish(LongStream.range(0, window).toArray());
+        assertThat(responses).hasSizeLessThan(30);
+        assertThat(windows.open().tryResize(window + 500)).isFalse();
+
+        clientReads = true;
+        onReady.run();
+        assertThat(responses).hasSize(window).isSorted();
+    }
+
     private KeepAliveStream open() {
         return new KeepAliveStream(
                 new Call(),
@@ -142,7 +159,12 @@ class KeepAliveStreamTest {
 
         @Override
         public boolean isReady() {
-            return true;
+            return clientReads || responses.size() * 50 < readyThreshold;
+        }
+
+        @Override
+        public void setOnReadyThreshold(int bytes) {
+            readyThreshold = bytes;
         }
 
         @Override
@@ -157,7 +179,9 @@ class KeepAliveStreamTest {
         public void disableAutoInboundFlowControl() {}
 
         @Override
-        public void setOnReadyHandler(Runnable handler) {}
+        public void setOnReadyHandler(Runnable handler) {
+            onReady = handler;
+        }
 
         @Override
         public void setOnCancelHandler(Runnable handler) {}

@@ -4,6 +4,7 @@ import com.google.common.base.Suppliers;
 import io.metastore.internal.tls.ClientFiles;
 import io.metastore.internal.tls.DefaultCas;
 import io.metastore.internal.tls.ReloadedContext;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.ApplicationProtocolConfig;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.ClientAuth;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 public interface ClientTls {
     /** Throws {@link IllegalArgumentException} if a certificate or key is unusable. */
     SslContext context();
+
+    /** Receives each new socket that uses TLS, before it connects. */
+    default void monitor(Channel socket) {}
 
     /**
      * Checks the PEM files for each connection, so that rotated certificates take effect. While changed files are unusable,

@@ -80,7 +80,7 @@ final class Dialer implements AutoCloseable {
                     .overrideAuthority(authorityOf(address.endpoint()))
                     .disableServiceConfigLookUp()
                     .eventLoopGroup(loop)
-                    .channelFactory(() -> newSocket(meter), InetSocketAddress.class)
+                    .channelFactory(() -> newSocket(address, meter), InetSocketAddress.class)
                     .directExecutor()
                     .offloadExecutor(lookups) // gRPC's shared pool would outlive this dialer
                     .flowControlWindow(WINDOW_BYTES)
@@ -108,8 +108,11 @@ final class Dialer implements AutoCloseable {
         return URI.create("//" + host).getHost() == null ? host : host + ":" + endpoint.port();
     }
 
-    private static SocketChannel newSocket(SocketMeter meter) {
+    private SocketChannel newSocket(Address address, SocketMeter meter) {
         SocketChannel socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
+        if (address.endpoint().tls()) {
+            tls.monitor(socket);
+        }
         socket.pipeline().addFirst(meter);
         return socket;
     }

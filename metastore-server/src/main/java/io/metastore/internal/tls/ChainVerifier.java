@@ -211,7 +211,7 @@ public final class ChainVerifier {
         leaf.setCertificate(presented[0]);
         try {
             PKIXBuilderParameters parameters = new PKIXBuilderParameters(Set.of(new TrustAnchor(root, null)), leaf);
-            parameters.setRevocationEnabled(false); // ClientCertificates checks the configured list
+            parameters.setRevocationEnabled(false); // RevocationList checks the configured lists
             parameters.setPolicyQualifiersRejected(false);
             parameters.setMaxPathLength(MAX_CERTIFICATES);
             parameters.addCertStore(CertStore.getInstance(
@@ -256,7 +256,7 @@ public final class ChainVerifier {
                 || issuersUnder(root, presented).stream().anyMatch(ca -> isSignedBy(presented[0], ca));
     }
 
-    private static boolean isSignedBy(X509Certificate certificate, X509Certificate issuer) {
+    public static boolean isSignedBy(X509Certificate certificate, X509Certificate issuer) {
         if (!certificate.getIssuerX500Principal().equals(issuer.getSubjectX500Principal())) {
             return false;
         }

@@ -4,6 +4,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
 import java.security.PrivateKey;
@@ -52,6 +53,9 @@ import org.bouncycastle.crypto.util.SubjectPublicKeyInfoFactory;
  */
 public final class Pem {
     private static final Pattern BLOCK = Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
+
+    /** Base64 can begin a line with two slashes too, so they count only in front of a block's boundary. */
+    private static final Pattern COMMENT = Pattern.compile("(?m)^[\\h\\uFEFF]*+(?:[#;]|//\\h*+-----)[^\\r\\n]*+");
 
     /** An RSA key of 16,384 bits has 9 KiB. */
     private static final int MAX_KEY_BYTES = 64 << 10;
@@ -116,14 +120,21 @@ public final class Pem {
         return certificates;
     }
 
-    /** Reads the first revocation list of a PEM or DER file. */
-    public static X509CRL revocationList(byte[] file) throws CRLException, CertificateException {
+    /** Reads all revocation lists of a PEM or DER file, which must have at least one. */
+    public static List<X509CRL> revocationLists(byte[] file) throws CRLException, CertificateException {
         ByteArrayInputStream der = der(file, "X509 CRL");
         if (der.available() > MAX_CRL_BYTES) {
             throw new CRLException(
                     "the revocation list exceeds " + MAX_CRL_BYTES + " bytes: shorten it, or raise --memory-budget");
         }
-        return (X509CRL) CertificateFactory.getInstance("X.509").generateCRL(der);
+        List<X509CRL> lists = CertificateFactory.getInstance("X.509").generateCRLs(der).stream()
+                .map(X509CRL.class::cast)
+                .toList();
+        int begun = textOf(file).split("-----BEGIN X509 CRL-----", -1).length - 1;
+        if (lists.isEmpty() || lists.size() < begun) {
+            throw new CRLException("the file has no revocation list, or an incomplete one");
+        }
+        return lists;
     }
 
     /** Returns the contents of the blocks with this label, or the whole file if there is none. */
@@ -138,7 +149,10 @@ public final class Pem {
         if (der.size() == 0 && textOf(file).startsWith("\uFFFD")) {
             throw new CertificateException("the file is neither DER nor PEM in UTF-8");
         }
-        byte[] bytes = der.size() == 0 ? file : der.toByteArray();
+        byte[] bytes = der.toByteArray();
+        if (bytes.length == 0) {
+            bytes = file.length > 0 && file[0] == SEQUENCE ? file : textOf(file).getBytes(StandardCharsets.UTF_8);
+        }
         if (bytes.length > 0 && bytes[0] == SEQUENCE && DerNesting.isTooDeep(bytes)) {
             throw new CertificateException(TOO_DEEP);
         }
@@ -154,9 +168,9 @@ public final class Pem {
                 .toList();
     }
 
-    /** Text outside the blocks may have any encoding. */
+    /** Drops the lines that are commented out. Text outside the blocks may have any encoding. */
     private static String textOf(byte[] file) {
-        return TextFiles.decode(file);
+        return COMMENT.matcher(TextFiles.decode(file)).replaceAll("");
     }
 
     /**

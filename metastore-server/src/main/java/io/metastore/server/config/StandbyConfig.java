@@ -12,12 +12,14 @@ import java.util.Optional;
  * The source cluster of a standby, and the credentials for it.
  *
  * @param endpoints client URLs, each with scheme and port
+ * @param revocationLists the member's {@code --client-crl-file}, which covers the source too
  * @param user empty to send no password
  * @param serverUris the URIs that identify the source's members in place of their hosts; empty to verify the hosts
  */
 public record StandbyConfig(
         List<String> endpoints,
         Optional<Path> trustedCa,
+        Optional<Path> revocationLists,
         Optional<Path> certificate,
         Optional<Path> key,
         String user,
@@ -56,6 +58,7 @@ public record StandbyConfig(
         return Optional.of(new StandbyConfig(
                 endpoints,
                 trustedCa,
+                typed.path(Flag.CLIENT_CRL_FILE),
                 certificate,
                 typed.path(Flag.STANDBY_KEY),
                 typed.options().get(Flag.STANDBY_USER),

@@ -43,8 +43,9 @@ class CredentialFilesTest {
         ca.revoke(list, issued);
         String crl = "-----BEGIN X509 CRL-----\n"
                 + Base64.getEncoder()
-                        .encodeToString(
-                                Pem.revocationList(Files.readAllBytes(list)).getEncoded())
+                        .encodeToString(Pem.revocationLists(Files.readAllBytes(list))
+                                .getFirst()
+                                .getEncoded())
                 + "\n-----END X509 CRL-----\n";
 
         X509Certificate leaf = Pem.certificates(onWindows(Files.readString(issued.certificate()), charset))[0];
@@ -52,7 +53,8 @@ class CredentialFilesTest {
         assertThat(leaf.getSerialNumber()).isEqualTo(issued.serial());
         assertThat(Pem.privateKeyOf(onWindows(Files.readString(issued.key()), charset), leaf.getPublicKey()))
                 .isEqualTo(Pem.privateKeyOf(Files.readAllBytes(issued.key()), leaf.getPublicKey()));
-        assertThat(Pem.revocationList(onWindows(crl, charset)).isRevoked(leaf)).isTrue();
+        assertThat(Pem.revocationLists(onWindows(crl, charset)).getFirst().isRevoked(leaf))
+                .isTrue();
         assertThat(TextFiles.password(onWindows(" p\u00e4ss \n", charset))).isEqualTo(" p\u00e4ss ");
         assertThat(TextFiles.password(onWindows("\n \nsecret\n\t\n\n", charset)))
                 .isEqualTo("secret");

@@ -54,7 +54,7 @@ class PemFuzzTest {
         }
         assertThatThrownBy(() -> Pem.privateKey(pem("PRIVATE KEY", new byte[65_537]), KeyFactory.getInstance("RSA"), 0))
                 .hasMessage("the key exceeds 65536 bytes");
-        assertThatThrownBy(() -> Pem.revocationList(new byte[(int) Pem.MAX_CRL_BYTES + 1]))
+        assertThatThrownBy(() -> Pem.revocationLists(new byte[(int) Pem.MAX_CRL_BYTES + 1]))
                 .hasMessageContaining("the revocation list exceeds");
     }
 
@@ -73,7 +73,7 @@ class PemFuzzTest {
         return List.of(
                 () -> Pem.certificates(der),
                 () -> Pem.certificates(pem("CERTIFICATE", der)),
-                () -> Pem.revocationList(pem("X509 CRL", der)),
+                () -> Pem.revocationLists(pem("X509 CRL", der)),
                 () -> Pem.privateKey(pem("PRIVATE KEY", der), rsa, 0),
                 () -> Pem.publicKey(pem("PUBLIC KEY", der), rsa),
                 () -> Pem.publicKey(pem("CERTIFICATE", der), rsa));

@@ -6,7 +6,6 @@ import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Status;
-import io.grpc.netty.NettyChannelBuilder;
 import io.metastore.api.peer.PeerAnswer;
 import io.metastore.api.peer.PeerCall;
 import io.metastore.api.peer.PeerGrpc;
@@ -14,6 +13,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
+import java.net.URI;
 
 /** The dialing side of the gRPC peer protocol, for HTTP/2 proxies. */
 final class GrpcStream extends ClientCall.Listener<PeerAnswer> implements PeerStream {
@@ -24,11 +24,16 @@ final class GrpcStream extends ClientCall.Listener<PeerAnswer> implements PeerSt
     private final ManagedChannel channel;
     private final ClientCall<PeerCall, PeerAnswer> call;
 
-    GrpcStream(NettyChannelBuilder builder, PeerLoop loop, int maxMessageBytes, Events events) {
+    GrpcStream(PeerDialer dialer, URI url, PeerLoop loop, int maxMessageBytes, Events events) {
         this.loop = loop;
         this.events = events;
-        this.channel = builder.eventLoopGroup(loop.events())
-                .channelFactory(() -> reportingProgress(loop.newChannel(), events))
+        this.channel = dialer.channelTo(url)
+                .eventLoopGroup(loop.events())
+                .channelFactory(() -> {
+                    Channel socket = loop.newChannel();
+                    dialer.monitor(url, socket);
+                    return reportingProgress(socket, events);
+                })
                 .directExecutor()
                 .withOption(ChannelOption.TCP_NODELAY, true)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)

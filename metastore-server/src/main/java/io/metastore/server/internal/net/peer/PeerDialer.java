@@ -170,6 +170,13 @@ public final class PeerDialer {
                 : builder.usePlaintext();
     }
 
+    /** Closes a new socket of a {@link #channelTo} if the peer, or its proxy, later loses its trust. */
+    void monitor(URI url, Channel socket) {
+        if ("https".equals(url.getScheme())) {
+            tls.monitor(socket);
+        }
+    }
+
     @SuppressWarnings("deprecation") // the alternative is to register a JVM-wide resolver
     private static NettyChannelBuilder byLookup(HostPort address) {
         return NettyChannelBuilder.forTarget("host:///")

@@ -540,8 +540,7 @@ public final class PeerNetwork implements PeerTransport, AutoCloseable {
                             addresses.listed(member).contains(url),
                             protocol == Protocol.SECRET || "https".equals(url.getScheme()));
             if (protocol == Protocol.GRPC) {
-                return new GrpcStream(settings.dialer().channelTo(url), loop, settings.maxMessageBytes(), events)
-                        .start(headers);
+                return new GrpcStream(settings.dialer(), url, loop, settings.maxMessageBytes(), events).start(headers);
             }
             Frame hello = Frame.of(Frame.HELLO, settings.dialer().features(), headers.toBytes());
             return new FramedStream(loop, settings.maxMessageBytes(), hello, events)

@@ -7,6 +7,7 @@ import java.security.cert.Certificate;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -42,13 +43,15 @@ final class ClientCertificates {
     /**
      * Returns the user that the leaf names, or null.
      *
+     * @param cas the CAs that have verified the chain
      * @param isForeign whether a leaf is from a federated trust domain, so that its common name is not a user
      */
     @Nullable
-    String check(X509Certificate[] chain, Predicate<X509Certificate> isForeign) throws CertificateException {
+    String check(X509Certificate[] chain, List<X509Certificate> cas, Predicate<X509Certificate> isForeign)
+            throws CertificateException {
         X509Certificate leaf = chain[0];
         try {
-            revoked.check(chain);
+            revoked.check(chain, cas);
             ChainVerifier.checkValidity(leaf); // a resumed session can outlive its certificate
         } catch (CertificateException rejected) {
             throw SubjectAltNames.withUris(rejected, leaf);

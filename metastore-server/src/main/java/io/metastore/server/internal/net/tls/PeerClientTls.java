@@ -1,5 +1,6 @@
 package io.metastore.server.internal.net.tls;
 
+import io.metastore.internal.tls.ChainVerifier.Usage;
 import io.metastore.internal.tls.MemberTrustManager;
 import io.metastore.internal.tls.PresentedChain;
 import io.metastore.internal.tls.ReloadedContext;
@@ -16,12 +17,11 @@ import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.math.BigInteger;
+import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -46,13 +46,13 @@ public final class PeerClientTls {
         private final List<X509Certificate> cas;
         private Contexts contexts;
 
-        /** The revoked serial numbers of which the contexts' sessions know; null if the list was unreadable. */
-        private @Nullable Set<BigInteger> serials = Set.of();
+        /** The file of revocation lists of which the contexts' sessions know; null if it was unreadable. */
+        private @Nullable ByteBuffer lists = RevocationList.Parsed.NONE.file();
 
         Loaded(TlsFiles files) throws GeneralSecurityException, SSLException {
             this.files = files;
-            this.contexts = newContexts(files);
             this.cas = config.trustedCa() == null ? List.of() : List.of(files.trustedCas());
+            this.contexts = newContexts(files, cas);
         }
 
         /** The contents of the CA file; empty if there is none. */
@@ -62,21 +62,21 @@ public final class PeerClientTls {
 
         /** A resumed session skips the trust manager, so a change of the revocation list discards all sessions. */
         synchronized Contexts contexts() {
-            Set<BigInteger> now = readSerials();
-            if (!Objects.equals(now, serials)) {
+            ByteBuffer now = readLists();
+            if (!Objects.equals(now, lists)) {
                 try {
-                    contexts = newContexts(files);
+                    contexts = newContexts(files, cas);
                 } catch (GeneralSecurityException | SSLException failure) {
                     throw new IllegalStateException("cannot load the same TLS files again", failure);
                 }
-                serials = now;
+                lists = now;
             }
             return contexts;
         }
 
-        private @Nullable Set<BigInteger> readSerials() {
+        private @Nullable ByteBuffer readLists() {
             try {
-                return revoked.read();
+                return revoked.read().file();
             } catch (IOException unreadable) {
                 return null; // the trust manager reports it
             }
@@ -92,7 +92,7 @@ public final class PeerClientTls {
 
     private PeerClientTls(TlsConfig config) {
         this.config = config;
-        this.revoked = new RevocationList(config.crl());
+        this.revoked = new RevocationList(config.crl(), Usage.SERVER, TrustDomains.applyTo(config));
         this.monitor = new TrustMonitor(revoked, () -> current().cas());
     }
 
@@ -127,18 +127,17 @@ public final class PeerClientTls {
                 current().contexts(), host + ":" + port, chosen -> chosen.newHandler(allocator, host, port));
     }
 
-    /** Starts the handshake of a handler from {@link #newHandler}. The channel is closed if the peer later loses its trust. */
+    /** Starts the handshake of a handler from {@link #newHandler}, and {@linkplain #monitor monitors} the channel. */
     public void secure(Channel channel, SslHandler handler) {
-        if (config.trustedCa() != null || config.crl() != null) {
-            List<X509Certificate> cas = current().cas();
-            handler.handshakeFuture().addListener(done -> {
-                if (done.isSuccess()) {
-                    monitor.add(
-                            channel, ClientCertificates.chainOf(handler.engine().getSession()), cas);
-                }
-            });
-        }
         channel.pipeline().addFirst(handler);
+        monitor(channel);
+    }
+
+    /** Closes a new socket if the peer later loses its trust. */
+    public void monitor(Channel socket) {
+        if (config.trustedCa() != null || config.crl() != null) {
+            monitor.addOutbound(socket);
+        }
     }
 
     /** Returns the context for a gRPC channel. It accepts every form of certificate at the first attempt. */
@@ -169,7 +168,8 @@ public final class PeerClientTls {
         return context != null;
     }
 
-    private Contexts newContexts(TlsFiles files) throws GeneralSecurityException, SSLException {
+    private Contexts newContexts(TlsFiles files, List<X509Certificate> cas)
+            throws GeneralSecurityException, SSLException {
         MemberTrustManager trust =
                 config.isSelfSigned() ? MemberTrustManager.unverified() : MemberTrustManager.of(files.trustedCas());
         if (TrustDomains.applyTo(config)) {
@@ -178,7 +178,7 @@ public final class PeerClientTls {
         SslContextBuilder builder = SslContextBuilder.forClient()
                 .applicationProtocolConfig(PROTOCOLS)
                 .trustManager(trust.withServerCheck(chain -> {
-                            revoked.check(chain);
+                            revoked.check(chain, cas);
                             CertificateNames.check(config.allowed(), chain[0]);
                         })
                         .forAnyHostIf(leaf -> CertificateNames.hasAllowedUri(config.allowed(), leaf)

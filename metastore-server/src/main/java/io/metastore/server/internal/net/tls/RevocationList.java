@@ -1,70 +1,124 @@
 package io.metastore.server.internal.net.tls;
 
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
+import io.metastore.internal.tls.ChainVerifier;
+import io.metastore.internal.tls.ChainVerifier.Usage;
 import io.metastore.internal.tls.Pem;
 import io.metastore.internal.tls.TlsFiles;
 import java.io.IOException;
-import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.security.cert.CRLException;
 import java.security.cert.CertificateException;
-import java.security.cert.X509CRLEntry;
+import java.security.cert.X509CRL;
 import java.security.cert.X509Certificate;
-import java.util.Locale;
-import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The certificates that a file revokes. It compares serial numbers alone, whoever issued them, as etcd does. Thread-safe. */
+/**
+ * The revocation lists of one file. Each revokes only certificates of its own issuer. The operator vouches for the file, so the
+ * signature and the dates of a list do not matter. Thread-safe.
+ *
+ * <p>A revoked CA takes the certificates below it along, even those in the CA file. Only a valid path without a revoked
+ * certificate, as through a cross-signed CA, keeps them trusted.
+ */
 final class RevocationList {
-    private record Parsed(ByteBuffer file, Set<BigInteger> serials) {}
+    /** A parsed list is large, and both directions read the same file. */
+    private static final Interner<X509CRL> SHARED = Interners.newWeakInterner();
 
-    private final @Nullable Path file;
-    private volatile Parsed latest = new Parsed(ByteBuffer.allocate(0), Set.of());
-
-    /** @param file null to revoke nothing */
-    RevocationList(@Nullable Path file) {
-        this.file = file;
+    /** One version of the file. */
+    record Parsed(ByteBuffer file, List<X509CRL> lists) {
+        static final Parsed NONE = new Parsed(ByteBuffer.allocate(0), List.of());
     }
 
-    /** Fails if one of the certificates is revoked, or if the list is unreadable. */
-    void check(X509Certificate... chain) throws CertificateException {
+    private final @Nullable Path file;
+    private final Usage usage;
+    private final boolean spiffeRules;
+    private volatile Parsed latest = Parsed.NONE;
+
+    /**
+     * @param file null to revoke nothing
+     * @param usage like {@code spiffeRules}, as the handshake verifies a chain
+     */
+    RevocationList(@Nullable Path file, Usage usage, boolean spiffeRules) {
+        this.file = file;
+        this.usage = usage;
+        this.spiffeRules = spiffeRules;
+    }
+
+    /** Fails if the chain, which these CAs have verified, is revoked, or if the file is unreadable. */
+    void check(X509Certificate[] chain, List<X509Certificate> cas) throws CertificateException {
         try {
-            check(read(), chain);
+            check(read().lists(), chain, cas);
         } catch (IOException unreadable) {
             throw new CertificateException(
                     "cannot check certificate revocation: " + unreadable.getMessage(), unreadable);
         }
     }
 
-    static void check(Set<BigInteger> revoked, X509Certificate[] chain) throws CertificateException {
-        for (X509Certificate certificate : chain) {
-            if (revoked.contains(certificate.getSerialNumber())) {
-                throw new CertificateException(String.format(
-                        Locale.ROOT, "transport: certificate serial %x revoked", certificate.getSerialNumber()));
-            }
+    void check(List<X509CRL> lists, X509Certificate[] chain, List<X509Certificate> cas) throws CertificateException {
+        List<X509Certificate> known =
+                Stream.concat(Stream.of(chain), cas.stream()).distinct().toList();
+        List<X509Certificate> revoked = known.stream()
+                .filter(each -> lists.stream().anyMatch(list -> list.isRevoked(each)) && isUnder(chain[0], each, known))
+                .toList();
+        if (!revoked.isEmpty() && (revoked.contains(chain[0]) || !verifiesWithout(revoked, known, cas))) {
+            X509Certificate first = revoked.getFirst();
+            throw new CertificateException("transport: certificate serial %s revoked (subject %s, issuer %s)"
+                    .formatted(
+                            first.getSerialNumber().toString(16),
+                            first.getSubjectX500Principal(),
+                            first.getIssuerX500Principal()));
         }
     }
 
-    /** Returns the revoked serial numbers. An unreadable list is an error, and is not treated as empty. */
-    Set<BigInteger> read() throws IOException {
-        if (file == null) {
-            return Set.of();
-        }
-        byte[] bytes = TlsFiles.bytes(file);
-        Parsed known = latest;
-        if (known.file.hasRemaining() && known.file.equals(ByteBuffer.wrap(bytes))) {
-            return known.serials;
-        }
+    /** @param known the leaf, and then the presented and the trusted CAs */
+    private boolean verifiesWithout(
+            List<X509Certificate> revoked, List<X509Certificate> known, List<X509Certificate> cas) {
+        // A root's key may have a cross-certificate too, but the root does not depend on that.
+        ChainVerifier verifier = new ChainVerifier(cas.stream()
+                .filter(ca -> ChainVerifier.isSignedBy(ca, ca)
+                        ? !revoked.contains(ca)
+                        : revoked.stream().noneMatch(above -> isUnder(ca, above, known)))
+                .toArray(X509Certificate[]::new));
+        X509Certificate[] remaining = known.stream()
+                .filter(each -> !revoked.contains(each) && isUnder(known.getFirst(), each, known))
+                .toArray(X509Certificate[]::new);
         try {
-            Set<? extends X509CRLEntry> entries = Pem.revocationList(bytes).getRevokedCertificates();
-            Set<BigInteger> serials = entries == null
-                    ? Set.of()
-                    : entries.stream().map(X509CRLEntry::getSerialNumber).collect(Collectors.toSet());
-            latest = new Parsed(ByteBuffer.wrap(bytes), serials);
-            return serials;
-        } catch (CRLException | CertificateException malformed) {
-            throw new IOException("invalid revocation list: " + file, malformed);
+            (spiffeRules ? verifier.withSpiffeRules() : verifier).verify(remaining, usage);
+            return true;
+        } catch (CertificateException noPath) {
+            return false;
         }
+    }
+
+    /** Whether the certificate is this CA, or descends from it through the known ones. */
+    private static boolean isUnder(X509Certificate certificate, X509Certificate ca, List<X509Certificate> known) {
+        return ChainVerifier.descendsFrom(
+                ca, Stream.concat(Stream.of(certificate), known.stream()).toArray(X509Certificate[]::new));
+    }
+
+    /** An unreadable file is an error, and is not treated as empty. */
+    Parsed read() throws IOException {
+        if (file == null) {
+            return Parsed.NONE;
+        }
+        ByteBuffer bytes = ByteBuffer.wrap(TlsFiles.bytes(file));
+        Parsed parsed = latest;
+        if (parsed.lists.isEmpty() || !parsed.file.equals(bytes)) {
+            try {
+                parsed = new Parsed(
+                        bytes,
+                        Pem.revocationLists(bytes.array()).stream()
+                                .map(SHARED::intern)
+                                .toList());
+            } catch (CRLException | CertificateException malformed) {
+                throw new IOException("invalid revocation list: " + file + ": " + malformed.getMessage(), malformed);
+            }
+            latest = parsed;
+        }
+        return parsed;
     }
 }

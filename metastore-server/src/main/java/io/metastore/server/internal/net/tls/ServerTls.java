@@ -1,5 +1,6 @@
 package io.metastore.server.internal.net.tls;
 
+import io.metastore.internal.tls.ChainVerifier.Usage;
 import io.metastore.internal.tls.MemberTrustManager;
 import io.metastore.internal.tls.Pem;
 import io.metastore.internal.tls.PresentedChain;
@@ -65,7 +66,7 @@ public final class ServerTls implements InboundTls {
     private ServerTls(TlsConfig config, CertificateFiles shown, Executor lookups) throws IOException {
         this.config = config;
         this.lookups = lookups;
-        RevocationList revoked = new RevocationList(config.crl());
+        RevocationList revoked = new RevocationList(config.crl(), Usage.CLIENT, TrustDomains.applyTo(config));
         revoked.read();
         this.clients = new ClientCertificates(revoked, config.allowed(), config.uriAsUser());
         this.context = new ReloadedContext<>(
@@ -143,7 +144,9 @@ public final class ServerTls implements InboundTls {
         Loaded loaded = channel.attr(LOADED).get();
         X509Certificate[] chain = ClientCertificates.chainOf(session);
         String user = clients.check(
-                chain, leaf -> TrustDomains.applyTo(config) && loaded.domains().isForeign(leaf));
+                chain,
+                loaded.cas(),
+                leaf -> TrustDomains.applyTo(config) && loaded.domains().isForeign(leaf));
         monitor.add(channel, chain, loaded.cas());
         return user;
     }

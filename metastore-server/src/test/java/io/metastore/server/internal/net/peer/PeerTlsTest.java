@@ -406,7 +406,7 @@ class PeerTlsTest {
         ca.revoke(calling.revoked);
         assertAccepted(12, first, calling.config());
 
-        // Every CA of the tests has the serial number 1.
+        // Every intermediate CA of the tests has the serial number 1.
         assertThat(below.serial()).isNotEqualTo(BigInteger.ONE);
         ca.revoke(calling.revoked, new Issued(below.certificate(), below.key(), BigInteger.ONE));
 

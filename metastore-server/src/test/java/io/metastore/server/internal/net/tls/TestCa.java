@@ -79,8 +79,9 @@ public final class TestCa {
         this.keys = newKeys();
         this.certificate = directory.resolve(name + ".pem");
         TestCa signer = above == null ? this : above;
-        String own = pem(
-                "CERTIFICATE", signer.sign(this.name, keys, Instant.now().plus(LONG), BigInteger.ONE, null, permitted));
+        BigInteger number = above == null ? BigInteger.valueOf(Long.MAX_VALUE) : BigInteger.ONE;
+        String own =
+                pem("CERTIFICATE", signer.sign(this.name, keys, Instant.now().plus(LONG), number, null, permitted));
         this.chain = above == null ? "" : own + above.chain;
         write(certificate, own);
     }

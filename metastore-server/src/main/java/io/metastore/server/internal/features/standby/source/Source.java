@@ -27,6 +27,7 @@ import io.metastore.internal.tls.ClientFiles;
 import io.metastore.server.config.StandbyConfig;
 import io.metastore.server.internal.features.backup.Progress;
 import io.metastore.server.internal.features.standby.login.SourceLogin;
+import io.metastore.server.internal.net.tls.MonitoredClientTls;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -102,12 +103,13 @@ public final class Source implements AutoCloseable {
     }
 
     private static ClientTls tlsOf(StandbyConfig config) {
-        return ClientTls.ofPem(new ClientFiles(
+        ClientFiles files = new ClientFiles(
                 config.trustedCa().orElse(null),
                 config.certificate().orElse(null),
                 config.key().orElse(null),
                 true,
-                config.serverUris()));
+                config.serverUris());
+        return new MonitoredClientTls(files, config.revocationLists().orElse(null));
     }
 
     private static Route awaitRoute(FailoverRouter router, Scope scope) {

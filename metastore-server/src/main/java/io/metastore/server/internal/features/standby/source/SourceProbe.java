@@ -19,6 +19,7 @@ public record SourceProbe(StandbyConfig config, ThreadFactory threads) {
                 new StandbyConfig(
                         List.of(url),
                         config.trustedCa(),
+                        config.revocationLists(),
                         config.certificate(),
                         config.key(),
                         "",

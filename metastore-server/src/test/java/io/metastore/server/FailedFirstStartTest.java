@@ -42,7 +42,7 @@ class FailedFirstStartTest {
     void samePortForClientsAndPeers() throws Exception {
         int port = FreePorts.next();
         assertNothingBootstrapped(
-                builder().clientAddress("127.0.0.1", port).option(Flag.LISTEN_PEER_URLS, "http://127.0.0.1:" + port),
+                builder().clientAddress("127.0.0.1", port).option(Flag.LISTEN_PEER_URLS, "http://0.0.0.0:" + port),
                 "already in use");
     }
 

@@ -20,7 +20,8 @@ public record PeerConfig(
         List<URI> urls, TlsConfig tls, @Nullable Path secretFile, int leaderPriority) {
 
     public static final String SECRET_CONFLICT =
-            "a peer secret brings its own TLS: use neither --peer-cert-file nor --peer-auto-tls";
+            "a peer secret brings its own TLS: use neither --peer-cert-file nor --peer-auto-tls."
+                    + " If the running members have those flags, remove the secret instead";
 
     public PeerConfig {
         urls = List.copyOf(urls);

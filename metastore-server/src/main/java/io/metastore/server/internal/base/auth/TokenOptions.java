@@ -50,13 +50,22 @@ public final class TokenOptions {
         }
     }
 
+    /** Valid options, whose key files have not been read yet. */
+    public interface Parsed {
+        Tokens load(LongSupplier nanoTime, InstantSource clock) throws InvalidOptionsException;
+    }
+
     public Tokens tokens(AuthConfig config, LongSupplier nanoTime, InstantSource clock) throws InvalidOptionsException {
+        return parse(config).load(nanoTime, clock);
+    }
+
+    public Parsed parse(AuthConfig config) throws InvalidOptionsException {
         List<String> words = List.of(config.token().split(",", -1));
         Map<String, String> options = options(words.subList(1, words.size()));
         return switch (words.get(0)) {
-            case "simple" -> new SimpleTokens(config.tokenTtl(), nanoTime);
-            case "jwt" -> jwt(options, clock);
-            case "" -> new NoTokens();
+            case "simple" -> (nanoTime, _) -> new SimpleTokens(config.tokenTtl(), nanoTime);
+            case "jwt" -> jwt(options);
+            case "" -> (_, _) -> new NoTokens();
             default -> throw invalid("unknown token type: " + words.get(0));
         };
     }
@@ -79,7 +88,7 @@ public final class TokenOptions {
         return new InvalidOptionsException(EtcdError.INVALID_AUTH_OPTIONS, detail, null);
     }
 
-    private JwtTokens jwt(Map<String, String> options, InstantSource clock) throws InvalidOptionsException {
+    private Parsed jwt(Map<String, String> options) throws InvalidOptionsException {
         for (String name : options.keySet()) {
             if (!KNOWN.contains(name)) {
                 throw invalid("unknown JWT option " + name);
@@ -91,11 +100,23 @@ public final class TokenOptions {
                         new InvalidOptionsException(EtcdError.INVALID_AUTH_OPTIONS, "sign-method=" + method, null));
         Duration ttl = ttl(options.getOrDefault("ttl", ""));
         String privateFile = options.getOrDefault("priv-key", "");
+        String publicFile = options.getOrDefault("pub-key", "");
+        boolean hmac = algorithm.kind() == JwtAlgorithm.Kind.HMAC;
+        if (privateFile.isEmpty() && (hmac || publicFile.isEmpty())) {
+            throw new InvalidOptionsException(
+                    EtcdError.MISSING_KEY_DATA, hmac ? "priv-key" : "priv-key or pub-key", null);
+        }
+        return (_, clock) -> load(algorithm, privateFile, publicFile, ttl, clock);
+    }
+
+    private static JwtTokens load(
+            JwtAlgorithm algorithm, String privateFile, String publicFile, Duration ttl, InstantSource clock)
+            throws InvalidOptionsException {
         byte[] privatePem = file(privateFile);
         if (!privateFile.isEmpty()) {
             SecretFiles.warnIfShared(Path.of(privateFile));
         }
-        byte[] publicPem = file(options.getOrDefault("pub-key", ""));
+        byte[] publicPem = file(publicFile);
         try {
             return algorithm.kind() == JwtAlgorithm.Kind.HMAC
                     ? withSecret(algorithm, privatePem, ttl, clock)

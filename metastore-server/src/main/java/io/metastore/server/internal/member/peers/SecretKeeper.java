@@ -2,7 +2,6 @@ package io.metastore.server.internal.member.peers;
 
 import io.metastore.api.peer.MembersRequest;
 import io.metastore.internal.tls.PeerSecrets;
-import io.metastore.server.config.PeerConfig;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.auth.SecretFiles;
@@ -54,25 +53,6 @@ public final class SecretKeeper {
     }
 
     /**
-     * Refuses {@code auto} without a peer secret or certificates. Nothing else can tell a new member from a stranger.
-     *
-     * @param given as for {@link #load}
-     */
-    public static void requireProofForAuto(ServerConfig config, @Nullable PeerSecrets given) throws StartException {
-        PeerConfig peers = config.peers();
-        if (config.initialCluster().automatic()
-                && given == null
-                && peers.secretFile() == null
-                && !peers.verifiesCertificates()) {
-            throw new StartException(
-                    "--initial-cluster-state=auto needs a peer secret or peer certificates, or any host"
-                            + " could join and read all keys. Add --peer-secret-file=FILE, with the same file on every member, from"
-                            + " (umask 077; openssl rand -hex 32 >FILE). Certificates need --peer-trusted-ca-file, and only https in"
-                            + " --listen-peer-urls. For plaintext peers, use --initial-cluster-state=new and etcdctl member add");
-        }
-    }
-
-    /**
      * Returns null if the member has no peer secret.
      *
      * @param given the host application's secrets, which replace the file
@@ -82,9 +62,6 @@ public final class SecretKeeper {
             throws IOException, StartException {
         Path file = config.peers().secretFile();
         SecretTls tls;
-        if (given != null && !config.peers().fitsSecret()) {
-            throw new IOException(PeerConfig.SECRET_CONFLICT);
-        }
         if (given != null) {
             tls = SecretTls.of(given);
         } else if (file != null) {

@@ -59,9 +59,17 @@ record AuthServices(
 
     private static Tokens tokens(ServerConfig config) throws StartException {
         try {
+            return parseTokenOptions(config).load(System::nanoTime, InstantSource.system());
+        } catch (TokenOptions.InvalidOptionsException invalid) {
+            throw new StartException(String.valueOf(invalid.getMessage()), invalid);
+        }
+    }
+
+    static TokenOptions.Parsed parseTokenOptions(ServerConfig config) throws StartException {
+        try {
             return new TokenOptions(text -> GoDuration.parse(text)
                             .orElseThrow(() -> new IllegalArgumentException("not a duration: " + text)))
-                    .tokens(config.auth(), System::nanoTime, InstantSource.system());
+                    .parse(config.auth());
         } catch (TokenOptions.InvalidOptionsException invalid) {
             throw new StartException(String.valueOf(invalid.getMessage()), invalid);
         }

@@ -3,7 +3,6 @@ package io.metastore.server.internal.member.startup;
 import io.metastore.raft.RaftStartException;
 import io.metastore.server.config.ServerConfig;
 import io.metastore.server.data.StartException;
-import io.metastore.server.internal.member.peers.SecretKeeper;
 import java.io.IOException;
 import java.util.concurrent.ExecutionException;
 
@@ -24,7 +23,7 @@ final class MemberStarter {
     /** Starts the member and returns when it serves clients. */
     RunningMember build()
             throws StartException, IOException, RaftStartException, ExecutionException, InterruptedException {
-        SecretKeeper.requireProofForAuto(context.config(), context.host().peerSecrets());
+        FlagChecks.run(context.config(), context.host().peerSecrets());
         Locked locked = Locked.lockDirectory(context);
         Opened opened = Opened.openStorage(locked);
         Identified identified = Identified.storeIdentity(opened);

@@ -14,6 +14,7 @@ import io.metastore.server.internal.features.backup.SnapshotCommand;
 import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
 import io.metastore.server.internal.features.diagnostics.stats.StatsCommand;
 import io.metastore.server.internal.features.standby.command.StandbyCommand;
+import io.metastore.server.internal.member.startup.FlagChecks;
 import io.metastore.server.internal.process.logging.CommandLog;
 import io.metastore.server.internal.process.logging.Fatal;
 import io.metastore.server.internal.process.logging.LogSetup;
@@ -112,7 +113,7 @@ public final class Commands {
             Options options = Options.of(arguments, environment);
             ServerConfig config = ServerConfig.from(options);
             if (arguments.isPrintingAsked()) {
-                System.out.print(PrintedConfig.text(options, config));
+                printConfig(options, config);
                 return 0;
             }
             LibraryPreload.startTls(config);
@@ -138,6 +139,15 @@ public final class Commands {
                     .error(Fatal.MARKER, "failed to start error={}", problem.getMessage());
             return EXIT_FAILURE;
         }
+    }
+
+    private static void printConfig(Options options, ServerConfig config) throws ConfigException {
+        try {
+            FlagChecks.run(config, null);
+        } catch (StartException refused) {
+            throw new ConfigException(String.valueOf(refused.getMessage()));
+        }
+        System.out.print(PrintedConfig.text(options, config));
     }
 
     private static void logSettings(Logger log, Options options, ServerConfig config) {

@@ -280,7 +280,10 @@ final class ConfigFile {
         if (value == null) {
             return Optional.empty();
         }
-        if (list || (value instanceof List && (kind == FlagKind.URLS || key.equals(Flag.STANDBY_OF.flagName())))) {
+        boolean hasUrls = kind == FlagKind.URLS
+                || key.equals(Flag.STANDBY_OF.flagName())
+                || key.equals(Flag.INITIAL_CLUSTER.flagName());
+        if (list || (value instanceof List && hasUrls)) {
             return listAsText(key, value);
         }
         Optional<String> text = switch (kind) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the settings that must not be dropped in the parts of a configuration file that etcd skips: unknown keys, repeated
- * keys and later documents. Those are MetaStore's own settings, and the security settings that are on.
+ * keys and later documents, and in unknown variables. Those are MetaStore's own settings, and the security settings that are on.
  */
 final class DroppedSettings {
     private static final Map<String, Flag> FLAGS = flagsByLetters();
@@ -54,6 +54,24 @@ final class DroppedSettings {
                 .filter(name -> drops)
                 .map(name -> "line %s repeats %s, which would drop its earlier setting: write the key once"
                         .formatted(repeated.line(), repeated.key()));
+    }
+
+    /**
+     * Returns an error if an unknown variable is another spelling of such a setting, and no other source has it. Other tools
+     * have such variables too, such as {@code ETCD_CERTFILE}.
+     */
+    static Optional<String> inVariable(String name, String value, Settings settings) {
+        boolean isOfStarter = name.matches("METASTORE_PEER_?SECRET(_FILE)?");
+        if (!isOfStarter && (!name.startsWith("ETCD_") || Flag.ofVariable(name).isPresent())) {
+            return Optional.empty();
+        }
+        return settingFor(isOfStarter ? Flag.PEER_SECRET_FILE.flagName() : name, value)
+                .flatMap(Flag::named)
+                .filter(flag -> !settings.isSet(flag) || settings.valueOf(flag).isEmpty())
+                .filter(flag -> flag != Flag.PEER_SECRET_FILE
+                        || settings.valueOf(Flag.PEER_CERT_FILE).isEmpty())
+                .map(flag -> "%s: unknown variable; unset it, or set %s (%s in a configuration file)"
+                        .formatted(name, flag.environmentName(), flag.flagName()));
     }
 
     private static boolean isOwn(String key) {

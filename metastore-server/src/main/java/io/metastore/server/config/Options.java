@@ -13,13 +13,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
  * The raw settings, from the command line and {@code ETCD_*} variables or from a configuration file.
  *
  * <p>As in etcd, a file overrides all other sources, setting both a flag and its variable is an error, and an unknown
- * {@code ETCD_*} variable only logs a warning (etcd: server/etcdmain/config.go, pkg/flags).
+ * {@code ETCD_*} variable only logs a warning (etcd: server/etcdmain/config.go, pkg/flags), apart from the
+ * {@link DroppedSettings}.
  */
 public final class Options {
     /** Set by etcd's tooling. Ignored without a warning. */
@@ -27,6 +29,10 @@ public final class Options {
     /** These flags are actions rather than settings, so they have no environment variable. */
     private static final Set<String> NO_SETTINGS =
             Set.of(Flag.VERSION.environmentName(), Flag.PRINT_CONFIG.environmentName());
+
+    private static final Pattern PATH_FLAG = Pattern.compile(".*-(dir|file)|audit-log|standby-(cacert|cert|key)");
+    private static final String LINE_BREAK = " has a line break or a carriage return, as from a file with Windows line"
+            + " ends or a folded YAML value. Remove it, and rename any directory that already has data under that name";
 
     private final Map<Flag, String> values;
     /** The flags that were set by environment variables. */
@@ -71,12 +77,17 @@ public final class Options {
             file = environment.getOrDefault(Flag.CONFIG_FILE.environmentName(), "");
         }
         if (!file.isEmpty()) {
+            if (hasLineBreak(file)) {
+                throw new ConfigException("--config-file" + LINE_BREAK);
+            }
             Path path = Path.of(file);
             Settings read = ConfigFile.read(path);
             reportOverridden(settings, environment, read, path);
+            refuseMisspelled(environment, read);
             return new Options(read.values(), Set.of(), read.warnings(), Optional.of(path), false);
         }
         Set<Flag> byVariable = addEnvironment(settings, environment);
+        refuseMisspelled(environment, settings);
         return new Options(settings.values(), byVariable, settings.warnings(), Optional.empty(), false);
     }
 
@@ -113,6 +124,16 @@ public final class Options {
         }
     }
 
+    private static void refuseMisspelled(Map<String, String> environment, Settings settings) throws ConfigException {
+        List<String> problems = new ArrayList<>();
+        new TreeMap<>(environment)
+                .forEach((name, value) ->
+                        DroppedSettings.inVariable(name, value, settings).ifPresent(problems::add));
+        if (!problems.isEmpty()) {
+            throw new ConfigException(problems);
+        }
+    }
+
     /** Returns the flags that the environment set. */
     private static Set<Flag> addEnvironment(Settings settings, Map<String, String> environment) throws ConfigException {
         List<String> problems = new ArrayList<>();
@@ -140,7 +161,7 @@ public final class Options {
                             .replace('_', '-'));
             Optional<FlagKind> kind = Settings.kindOf(flagName);
             if (kind.isEmpty() || value.isEmpty()) {
-                settings.warn("unrecognized environment variable " + name);
+                settings.warn((kind.isEmpty() ? "unrecognized" : "ignoring empty") + " environment variable " + name);
                 continue;
             }
             Optional<String> problem = kind.get().problemWith(flagName, value);
@@ -200,7 +221,7 @@ public final class Options {
         }
     }
 
-    /** Returns an error for each unsupported flag that is set and unsafe to ignore. */
+    /** Returns an error for each unsupported flag that is set and unsafe to ignore, and each path with a line break. */
     List<String> refusals() {
         List<String> refusals = new ArrayList<>();
         for (Flag flag : values.keySet()) {
@@ -208,8 +229,17 @@ public final class Options {
                 refusals.add("--%s cannot be set: %s"
                         .formatted(flag.flagName(), flag.effect().why()));
             }
+            boolean isPath = PATH_FLAG.matcher(flag.flagName()).matches()
+                    || (flag == Flag.NAME && get(Flag.DATA_DIR).isEmpty());
+            if (isPath && hasLineBreak(get(flag))) {
+                refusals.add("--" + flag.flagName() + LINE_BREAK);
+            }
         }
         return refusals;
+    }
+
+    private static boolean hasLineBreak(String path) {
+        return path.contains("\n") || path.contains("\r");
     }
 
     boolean differsFromDefault(Flag flag) {

@@ -3,6 +3,7 @@ package io.metastore.server.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.metastore.internal.json.JsonText;
 import io.metastore.server.config.value.LogRotation;
 import java.net.URI;
 import java.nio.file.Files;
@@ -15,9 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Sizes and URL lists mean the same in a flag, a variable, a file and the embedding API. */
+/** Sizes, paths and URL lists mean the same in a flag, a variable, a file and the embedding API. */
 class InputFormsTest {
     @TempDir
     Path directory;
@@ -88,6 +90,64 @@ class InputFormsTest {
     void fileTakesUrlsAsASequence() throws Exception {
         assertThat(ofFile("advertise-client-urls:\n- http://a:1\n- http://b:2").get(Flag.ADVERTISE_CLIENT_URLS))
                 .isEqualTo("http://a:1,http://b:2");
+        assertThat(ServerConfig.from(ofFile("initial-cluster:\n- a=http://a:1\n- b=http://b:2"))
+                        .initialCluster())
+                .hasToString("a=http://a:1,b=http://b:2");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"DATA_DIR", "WAL_DIR", "BACKUP_DIR", "AUDIT_LOG", "PEER_SECRET_FILE", "STANDBY_KEY", "NAME"})
+    void pathWithALineBreakIsRefused(Flag flag) {
+        for (String path : List.of("data\r", "data\n", "da\nta")) {
+            for (Callable<Options> source : sources(flag, path)) {
+                assertThatThrownBy(() -> ServerConfig.from(source.call()))
+                        .hasMessageContaining("--" + flag.flagName() + " has a line break");
+            }
+        }
+        assertThatThrownBy(() -> ofVariables(Map.of("ETCD_CONFIG_FILE", "etcd.yaml\r")))
+                .hasMessageContaining("--config-file has a line break");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ETCD_PEER_SECRET, ETCD_PEER_SECRET_FILE",
+        "ETCD_PEERSECRETFILE, ETCD_PEER_SECRET_FILE",
+        "METASTORE_PEER_SECRET, ETCD_PEER_SECRET_FILE",
+        "ETCD_BACKUP, ETCD_BACKUP_DIR",
+        "ETCD_TRUSTED_CAFILE, ETCD_TRUSTED_CA_FILE"
+    })
+    void misspelledVariableIsRefusedUnlessItsSettingIsThere(String name, String right) throws Exception {
+        String file = Files.writeString(directory.resolve("empty.yaml"), "").toString();
+        for (Map<String, String> variables :
+                List.of(Map.of(name, "hunter2"), Map.of(name, "hunter2", "ETCD_CONFIG_FILE", file))) {
+            assertThatThrownBy(() -> ofVariables(variables))
+                    .hasMessageContainingAll(name, right)
+                    .hasMessageNotContaining("hunter2");
+        }
+        assertThat(ofVariables(Map.of(name, "hunter2", right, "path")).values()).containsValue("path");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "ETCD_PORT", "ETCD_BACKUP_PORT", "ETCD_BACKUP_SERVICE_HOST", "ETCD_PEER_SERVICE_HOST",
+                        "ETCD_PEER_PORT_2380_TCP",
+                "ETCD_PEER_SECRET_PORT", "ETCD_CLIENT_DEBUG", "ETCD_ROOT_PASSWORD", "ETCD_DISASTER_RECOVERY",
+                        "ETCD_SNAPSHOTS_DIR"
+            })
+    void variableOfAnotherToolOnlyWarns(String name) throws Exception {
+        assertThat(ofVariables(Map.of(name, "tcp://10.0.0.1:2379")).warnings())
+                .containsExactly("unrecognized environment variable " + name);
+    }
+
+    @Test
+    void emptyVariableIsUnset() throws Exception {
+        assertThat(ofVariables(Map.of("ETCD_BACKUP_DIR", "")).warnings())
+                .containsExactly("ignoring empty environment variable ETCD_BACKUP_DIR");
+    }
+
+    private static Options ofVariables(Map<String, String> variables) throws Exception {
+        return Options.of(Arguments.parse(List.of()), variables);
     }
 
     @ParameterizedTest
@@ -122,7 +182,7 @@ class InputFormsTest {
         return List.of(
                 () -> Options.of(Arguments.parse(List.of("--" + flag.flagName(), text)), Map.of()),
                 () -> Options.of(Arguments.parse(List.of()), Map.of(flag.environmentName(), text)),
-                () -> ofFile(flag.flagName() + ": '" + text + "'"),
+                () -> ofFile(flag.flagName() + ": " + JsonText.quote(text)),
                 () -> Options.of(Map.of(flag, text)));
     }
 

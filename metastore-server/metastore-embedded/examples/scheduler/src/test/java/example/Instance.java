@@ -47,7 +47,7 @@ final class Instance {
                 System.getProperty("java.class.path"),
                 Scheduler.class.getName(),
                 "--INSTANCE=" + name,
-                "--PEER_SECRET=" + "s".repeat(32),
+                "--PEER_SECRET=" + "s3".repeat(16),
                 "--metastore.members=a=http://127.0.0.1:%d,b=http://127.0.0.1:%d,c=http://127.0.0.1:%d"
                         .formatted(BASE, BASE + 1, BASE + 2),
                 "--metastore.data-dir=" + dataDir,

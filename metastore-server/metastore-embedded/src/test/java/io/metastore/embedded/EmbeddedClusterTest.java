@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long")
 @Execution(ExecutionMode.CONCURRENT)
 class EmbeddedClusterTest {
-    private static final String SECRET = "s".repeat(32);
+    private static final String SECRET = "s3".repeat(16);
 
     private final Map<String, URI> peers = Map.of("a", Ports.freeUrl(), "b", Ports.freeUrl(), "c", Ports.freeUrl());
     private final Map<String, MetaStore> running = new HashMap<>();

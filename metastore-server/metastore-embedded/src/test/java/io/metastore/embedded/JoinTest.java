@@ -25,7 +25,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("long")
 class JoinTest {
-    private static final String SECRET = "s".repeat(32);
+    private static final String SECRET = "s3".repeat(16);
 
     /** Without it, these members would join or wait instead of refusing to start. */
     private static final String NEW = "--initial-cluster-state=new";

@@ -18,7 +18,7 @@ public final class SecretScanner extends UnsynchronizedAppenderBase<ILoggingEven
     public static final String VALUE = "confidential-value";
 
     private static final Pattern SECRETS =
-            Pattern.compile(Stream.of("open-sesame", "root-password", "s".repeat(32), VALUE)
+            Pattern.compile(Stream.of("open-sesame", "root-password", "s3".repeat(16), VALUE)
                             .flatMap(text -> Stream.of(text, HexFormat.of().formatHex(text.getBytes(UTF_8))))
                             .collect(Collectors.joining("|"))
                     + "|\\b[A-Za-z]{16}\\.\\d+\\b|\\$2[ab]\\$");

@@ -52,7 +52,7 @@ class PeerIdentityTest {
     private static MetaStore start(String... flags) {
         return MetaStore.inMemory()
                 .listen(Ports.freeUrl())
-                .peerSecret("s".repeat(32))
+                .peerSecret("s3".repeat(16))
                 .cluster("a", Map.of("a", Ports.freeUrl()))
                 .flags(flags)
                 .start();
@@ -91,7 +91,7 @@ class PeerIdentityTest {
         Map<String, URI> peers = Map.of("a", Ports.freeUrl());
         try (MetaStore old = MetaStore.inMemory()
                         .listen(Ports.freeUrl())
-                        .peerSecret("s".repeat(32))
+                        .peerSecret("s3".repeat(16))
                         .cluster("a", peers)
                         .start();
                 TcpProxy relay = new TcpProxy(urlOf(old));
@@ -104,7 +104,7 @@ class PeerIdentityTest {
 
             try (MetaStore emptied = MetaStore.inMemory()
                     .listen(Ports.freeUrl())
-                    .peerSecret("s".repeat(32))
+                    .peerSecret("s3".repeat(16))
                     .cluster("a", peers)
                     .start()) {
                 IntStream.range(0, 3).forEach(i -> emptied.client().put("new" + i, ""));

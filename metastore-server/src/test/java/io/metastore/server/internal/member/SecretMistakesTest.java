@@ -34,7 +34,7 @@ import org.slf4j.LoggerFactory;
 @Tag("long")
 @Timeout(120)
 class SecretMistakesTest extends VolumeScenario {
-    private static final PeerSecrets WRONG = PeerSecrets.parse("w".repeat(32));
+    private static final PeerSecrets WRONG = PeerSecrets.parse("w3".repeat(16));
 
     @Test
     void autoWithoutASecretNamesTheFlagAndWritesNothing() {
@@ -134,7 +134,7 @@ class SecretMistakesTest extends VolumeScenario {
         a.wipe();
         initial = List.of(a, b, c);
         initial.forEach(node -> node.peerUrl = node.peerUrl.replace("http:", "https:"));
-        Path file = Files.writeString(directory.resolve("secret"), "s".repeat(32));
+        Path file = Files.writeString(directory.resolve("secret"), "s3".repeat(16));
 
         for (Node node : List.of(a, b)) {
             restore(snapshot, node);

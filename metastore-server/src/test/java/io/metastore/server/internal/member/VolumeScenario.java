@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 abstract class VolumeScenario {
     static final Map<Flag, String> FORCE = Map.of(Flag.FORCE_NEW_CLUSTER, "true");
 
-    static final PeerSecrets SECRET = PeerSecrets.parse("s".repeat(32));
+    static final PeerSecrets SECRET = PeerSecrets.parse("s3".repeat(16));
 
     @TempDir
     Path directory;

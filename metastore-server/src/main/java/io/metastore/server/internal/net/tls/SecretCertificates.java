@@ -50,7 +50,7 @@ final class SecretCertificates extends X509ExtendedTrustManager {
     static X509Certificate issue(KeyPair pair, PeerSecrets secrets) throws GeneralSecurityException {
         X500Name name = new X500Name(secrets.tagsOf(pair.getPublic()).stream()
                 .map(tag -> "OU=" + tag)
-                .collect(Collectors.joining(",", "", secrets.values().isEmpty() ? "OU=none" : "")));
+                .collect(Collectors.joining(",")));
         try {
             return new JcaX509CertificateConverter()
                     .getCertificate(new JcaX509v3CertificateBuilder(

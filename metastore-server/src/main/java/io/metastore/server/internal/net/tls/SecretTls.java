@@ -151,8 +151,8 @@ public final class SecretTls implements InboundTls {
     }
 
     /**
-     * Reads the file again, and closes the connections that have proved only deleted secrets. Only its valid lines count. An empty or
-     * unreadable file changes nothing, because it may be in the middle of its replacement.
+     * Reads the file again, and closes the connections that have proved only deleted secrets. Only its valid lines count. A file
+     * without any changes nothing, because all members may read it, and would lose each other.
      */
     public synchronized void reload() {
         if (file == null) {
@@ -160,9 +160,8 @@ public final class SecretTls implements InboundTls {
         }
         List<String> problems = new ArrayList<>();
         try {
-            String text = read(file);
-            PeerSecrets secrets = PeerSecrets.validIn(text, problems::add);
-            if (!text.isBlank() && !secrets.equals(secrets())) {
+            PeerSecrets secrets = PeerSecrets.validIn(read(file), problems::add);
+            if (!secrets.values().isEmpty() && !secrets.equals(secrets())) {
                 loaded = load(secrets, pair, certificates);
                 LOG.info("the peer secrets have changed file={} fingerprints={}", file, secrets.fingerprints());
             }
@@ -170,8 +169,8 @@ public final class SecretTls implements InboundTls {
             problems.add(String.valueOf(unusable.getMessage()));
         }
         if (!problems.isEmpty() && !problems.equals(loggedProblems)) {
-            LOG.warn(
-                    "the peer secret file has errors fingerprints={} errors={}",
+            LOG.error(
+                    "the peer secret file has errors; using its valid secrets, or else the previous ones fingerprints={} errors={}",
                     secrets().fingerprints(),
                     problems);
         }
@@ -184,13 +183,8 @@ public final class SecretTls implements InboundTls {
         });
     }
 
-    /** From the head of the pipeline: gRPC's handler would let the open streams finish. */
     private static void close(Channel channel) {
-        channel.eventLoop().execute(() -> {
-            if (channel.isOpen()) {
-                var _ = channel.pipeline().firstContext().close();
-            }
-        });
+        channel.eventLoop().execute(() -> TrustMonitor.close(channel));
     }
 
     /** Creates the handler of an outbound connection from the current file. It resumes no session, because it names no host. Blocks. */

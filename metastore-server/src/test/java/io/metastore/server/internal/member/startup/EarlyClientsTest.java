@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("long")
 class EarlyClientsTest {
-    private static final PeerSecrets SECRET = PeerSecrets.parse("s".repeat(32));
+    private static final PeerSecrets SECRET = PeerSecrets.parse("s3".repeat(16));
 
     @TempDir
     Path directory;

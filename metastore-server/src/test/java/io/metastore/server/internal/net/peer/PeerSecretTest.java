@@ -36,8 +36,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class PeerSecretTest {
     private static final Duration BOUND = Duration.ofSeconds(20);
-    private static final String OLD = "o".repeat(32) + "\n";
-    private static final String NEW = "n".repeat(32) + "\n";
+    private static final String OLD = "o1".repeat(16) + "\n";
+    private static final String NEW = "n2".repeat(16) + "\n";
 
     private final List<Node> nodes = new ArrayList<>();
 
@@ -129,7 +129,7 @@ class PeerSecretTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"# %s%s", "#%s%s", "#%s%stoo short", "# %s"})
+    @ValueSource(strings = {"# %s%s", "#%s%s", "#%s%stoo short"})
     void secretThatIsCommentedOutAdmitsNobody(String format) throws Exception {
         Node member = start(OLD, true);
         Node leaked = start(OLD, true);
@@ -141,6 +141,16 @@ class PeerSecretTest {
         assertThat(leaked.poll(member)).isNotEmpty();
         member.change(OLD);
         assertThat(leaked.poll(member)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "# %s", "old: %s", "${PEER_SECRET}"})
+    void fileWithoutAValidSecretKeepsThePreviousOne(String format) throws Exception {
+        Node member = start(OLD, true);
+
+        member.change(format.formatted(OLD));
+
+        assertThat(start(OLD, true).poll(member)).isEmpty();
     }
 
     @Test

@@ -38,6 +38,17 @@ class BootstrapSimulationTest {
                 .isEmpty();
     }
 
+    @Test
+    void removedMemberStopsWhileAForcedPeerAlsoReportsItsRemoval() {
+        assertHolds(
+                112_130,
+                "12 s pod-2.default: is cut off",
+                "12 s pod-2.default: gets the force flag",
+                "40 s network: joins both sides",
+                "100 s pod-4.default: is removed and scaled away",
+                "104 s pod-4.default: Exit[kind=REMOVED");
+    }
+
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void findsEachPlantedFault(PlantedFault fault) {
@@ -47,6 +58,13 @@ class BootstrapSimulationTest {
         assertThat(violations(0, 10_000, sequence).anyMatch(found -> found.startsWith(fault.violation)))
                 .as("some sequence reports: %s", fault.violation)
                 .isTrue();
+    }
+
+    /** A change to the simulation can give the seed other steps. The test then needs a new seed that has these. */
+    private static void assertHolds(long seed, String... steps) {
+        SimulatedOperator operator = new SimulatedOperator(seed, PlantedFault.NONE);
+        assertThat(operator.run()).isEmpty();
+        assertThat(operator.trace()).containsSubsequence(steps);
     }
 
     private static Stream<String> violations(long first, int count, LongFunction<Optional<String>> sequence) {

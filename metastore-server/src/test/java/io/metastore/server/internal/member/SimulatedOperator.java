@@ -69,9 +69,13 @@ final class SimulatedOperator {
             world.outcomes.checkWritesAreKept();
             return Optional.empty();
         } catch (AssertionError violation) {
-            return Optional.of(violation.getMessage() + ", seed " + seed + "\n"
-                    + world.trace.stream().map(Supplier::get).collect(Collectors.joining("\n")));
+            return Optional.of(violation.getMessage() + ", seed " + seed + "\n" + trace());
         }
+    }
+
+    /** The steps so far, one on each line. */
+    String trace() {
+        return world.trace.stream().map(Supplier::get).collect(Collectors.joining("\n"));
     }
 
     private void install() {

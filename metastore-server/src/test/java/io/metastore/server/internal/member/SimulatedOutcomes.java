@@ -92,10 +92,13 @@ final class SimulatedOutcomes {
                 "a serving cluster with data exited");
     }
 
+    /** A member that has applied its own removal may stop on any report. */
     void checkRemoval(SimulatedPod pod, SimulatedPod reporter) {
         SimulatedLog log = pod.volume.log;
         SimulatedLog theirs = reporter.volume.log;
-        boolean own = log == null || (theirs != null && theirs.historyId() == log.historyId());
+        boolean own = log == null
+                || log.removed().contains(pod.id())
+                || (theirs != null && theirs.historyId() == log.historyId());
         world.require(
                 own,
                 pod,

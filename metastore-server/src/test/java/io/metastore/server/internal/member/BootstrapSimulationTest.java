@@ -49,6 +49,17 @@ class BootstrapSimulationTest {
                 "104 s pod-4.default: Exit[kind=REMOVED");
     }
 
+    @Test
+    void memberThatMissedAJoinStaysOutAfterTheNewMemberIsForced() {
+        assertHolds(
+                3_829_073_243L,
+                "4 s pod-1.default: stops",
+                "4 s operator: kubectl scales to 4",
+                "12 s pod-3.default: is forced",
+                "20 s pod-1.default: Run",
+                "20 s pod-1.default: Exit[kind=TIMELINE_MISMATCH");
+    }
+
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void findsEachPlantedFault(PlantedFault fault) {

@@ -12,6 +12,7 @@ import io.metastore.server.internal.member.MemberReport;
 import io.metastore.server.internal.member.Seat;
 import io.metastore.server.internal.member.timeline.RelatedClusters;
 import io.metastore.server.internal.net.peer.PeerHeaders;
+import io.metastore.server.internal.net.peer.PeerUrls;
 import io.metastore.server.internal.net.peer.TimelineClaim;
 import io.metastore.storage.cluster.Member;
 import java.net.URI;
@@ -272,10 +273,24 @@ public class RunningMachine {
     public long caughtUp() {
         advanceTo(State.CAUGHT_UP);
         related.forgetPauses();
+        metOtherCluster(urlsLearnedFromLog());
         boolean local =
                 BootstrapFlags.isLocal(flags.self()) && host.members().stream().allMatch(BootstrapFlags::isLocal);
         long remaining = startedAt + Callers.LISTEN - clock.getAsLong();
         return flags.checks() && !local && isSoleVoter() ? Math.clamp(remaining, 0, MAX_LISTEN_DELAY) : 0;
+    }
+
+    /**
+     * If m4 joined while m1 was down, m1 dials it only now, and could serve before the handshake shows that m4 was forced
+     * since. So {@link #compare} polls m4, as it does a caller.
+     */
+    private List<URI> urlsLearnedFromLog() {
+        List<URI> dialed = MemberLists.urlsOf(seat.members());
+        return host.members().stream()
+                .filter(member -> member.id() != seat.identity().memberId())
+                .flatMap(member -> PeerUrls.of(member).stream())
+                .filter(url -> !dialed.contains(url))
+                .toList();
     }
 
     /** Call it periodically. Returns whether {@link #check} has work, which it has not in a healthy cluster. Does not block. */

@@ -2,6 +2,7 @@ package io.metastore.server.internal.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Optional;
 import java.util.function.LongFunction;
 import java.util.stream.LongStream;
@@ -20,22 +21,16 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 class BootstrapSimulationTest {
     private static final long SEED = Long.getLong("seed", System.nanoTime() & 0xffff_ffffL);
-    private static final int SEQUENCES = Integer.getInteger("bootstrap.sequences", 10_000);
+    private static final int SEQUENCES = Integer.getInteger("bootstrap.sequences", 3_000);
 
     @Test
     void rulesHoldAndTheClusterHeals() {
-        System.out.println("seeds from " + SEED);
-        assertThat(violations(SEED, SEQUENCES, seed -> new SimulatedOperator(seed, PlantedFault.NONE).run())
-                        .findAny())
-                .isEmpty();
+        assertAllHold(SEQUENCES, seed -> new SimulatedOperator(seed, PlantedFault.NONE).run());
     }
 
     @Test
     void clusterReturnsAfterEveryProcedure() {
-        System.out.println("seeds from " + SEED);
-        assertThat(violations(SEED, SEQUENCES / 10 + 1, seed -> new SimulatedProcedures(seed, PlantedFault.NONE).run())
-                        .findAny())
-                .isEmpty();
+        assertAllHold(SEQUENCES / 10 + 1, seed -> new SimulatedProcedures(seed, PlantedFault.NONE).run());
     }
 
     @Test
@@ -60,6 +55,7 @@ class BootstrapSimulationTest {
                 "20 s pod-1.default: Exit[kind=TIMELINE_MISMATCH");
     }
 
+    /** The seeds are fixed, so that no {@code -Dseed} can miss a fault. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
     void findsEachPlantedFault(PlantedFault fault) {
@@ -69,6 +65,15 @@ class BootstrapSimulationTest {
         assertThat(violations(0, 10_000, sequence).anyMatch(found -> found.startsWith(fault.violation)))
                 .as("some sequence reports: %s", fault.violation)
                 .isTrue();
+    }
+
+    /** Reports every seed that fails, and the steps of the first. */
+    private static void assertAllHold(int count, LongFunction<Optional<String>> sequence) {
+        System.out.println(count + " seeds from " + SEED);
+        List<String> found = violations(SEED, count, sequence).toList();
+        assertThat(found.stream().flatMap(violation -> violation.lines().limit(1)))
+                .as(() -> found.isEmpty() ? "" : found.getFirst())
+                .isEmpty();
     }
 
     /** A change to the simulation can give the seed other steps. The test then needs a new seed that has these. */

@@ -32,7 +32,12 @@ record SimulatedLog(
     }
 
     Optional<Member> find(long id) {
-        return members.stream().filter(member -> member.id() == id).findFirst();
+        for (Member member : members) { // a stream here takes 5 % of the simulation's time
+            if (member.id() == id) {
+                return Optional.of(member);
+            }
+        }
+        return Optional.empty();
     }
 
     /** As in Raft's configuration, a member that was added as a voter votes only once it has started. */

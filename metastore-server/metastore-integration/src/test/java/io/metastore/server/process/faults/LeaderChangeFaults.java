@@ -1,6 +1,7 @@
 package io.metastore.server.process.faults;
 
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.TcpProxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -53,10 +54,10 @@ final class LeaderChangeFaults {
      */
     String delayForwards(FaultStep step, int leader, int follower) {
         int other = context.votersExcept(Set.of(leader, follower)).iterator().next();
-        PeerProxy proxy = network.proxy(leader);
+        TcpProxy proxy = network.proxy(leader);
         long delivered = 0;
         for (int attempt = 0; attempt < ATTEMPTS && delivered == 0; attempt++) {
-            proxy.holdRequestsOf(follower);
+            proxy.holdRequests(PeerNetwork.over(network.link(follower, leader)));
             try {
                 // The follower's other clients may all be waiting for reads.
                 CompletableFuture<?> put = CompletableFuture.runAsync(

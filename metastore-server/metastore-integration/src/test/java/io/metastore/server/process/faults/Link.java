@@ -67,8 +67,8 @@ final class Link {
         return true;
     }
 
-    synchronized void countReset() {
-        stopped++;
+    synchronized void countResets(int connections) {
+        stopped += connections;
     }
 
     /** Blocks until the bytes may be forwarded. */

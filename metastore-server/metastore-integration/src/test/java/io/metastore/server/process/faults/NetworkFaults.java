@@ -1,6 +1,7 @@
 package io.metastore.server.process.faults;
 
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.TcpProxy;
 import io.metastore.server.process.history.Violation.Rule;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -63,7 +64,7 @@ final class NetworkFaults {
     }
 
     String blockInbound(FaultStep step, int leader) {
-        PeerProxy inbound = network.proxy(leader);
+        TcpProxy inbound = network.proxy(leader);
         inbound.shut();
         Eventually.await(
                 FaultContext.EFFECT_TIMEOUT, () -> step + " refuses a connection", () -> inbound.refused() > 0);

@@ -2,8 +2,11 @@ package io.metastore.server.process.faults;
 
 import io.metastore.server.process.FreePorts;
 import io.metastore.server.process.ProcessMember;
+import io.metastore.server.process.TcpProxy;
 import java.io.IOException;
 import java.net.BindException;
+import java.net.ServerSocket;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,17 +27,33 @@ final class PeerNetwork implements AutoCloseable {
 
     private static final int BIND_ATTEMPTS = 10;
 
+    /** The links that a connection's two directions use. */
+    private record Route(Link requests, Link responses) implements TcpProxy.Filter {
+        @Override
+        public boolean request(byte[] chunk) throws IOException {
+            requests.pass(chunk.length);
+            return true;
+        }
+
+        @Override
+        public boolean response(byte[] chunk) throws IOException {
+            responses.pass(chunk.length);
+            return true;
+        }
+    }
+
     private final List<ProcessMember> members = new CopyOnWriteArrayList<>();
-    private final List<PeerProxy> proxies = new ArrayList<>();
+    private final List<TcpProxy> proxies = new ArrayList<>();
     private final Map<Long, Link> links = new HashMap<>();
 
     /** Starts a proxy in front of the member and returns its port. */
     synchronized int proxyOf(ProcessMember member) {
+        int index = members.size();
         BindException taken = null;
         for (int attempt = 0; attempt < BIND_ATTEMPTS; attempt++) {
             int port = FreePorts.next();
             try {
-                proxies.add(new PeerProxy(this, members.size(), port, member.peerPort()));
+                proxies.add(new TcpProxy(new ServerSocket(), port, member.peerPort(), caller -> route(caller, index)));
                 members.add(member);
                 return port;
             } catch (BindException inUse) {
@@ -47,7 +66,22 @@ final class PeerNetwork implements AutoCloseable {
         throw new AssertionError("no free port for the proxy of " + member.memberName(), taken);
     }
 
-    synchronized PeerProxy proxy(int member) {
+    /** Refuses a caller that is no member, or whose link is cut. */
+    private Route route(Socket caller, int member) throws IOException {
+        caller.setSoLinger(true, 0); // closing sends a TCP reset
+        OptionalInt from = callerFrom(caller.getPort(), caller.getLocalPort());
+        if (from.isEmpty() || !link(from.getAsInt(), member).admits()) {
+            throw new IOException("refused");
+        }
+        return new Route(link(from.getAsInt(), member), link(member, from.getAsInt()));
+    }
+
+    /** Chooses the connections whose requests use the link. */
+    static Predicate<TcpProxy.Filter> over(Link link) {
+        return filter -> filter instanceof Route route && route.requests == link;
+    }
+
+    synchronized TcpProxy proxy(int member) {
         return proxies.get(member);
     }
 
@@ -99,13 +133,13 @@ final class PeerNetwork implements AutoCloseable {
     void set(Collection<Link> changed, Link.State state, Duration delay) {
         changed.forEach(link -> link.setState(state, delay));
         if (state == Link.State.CUT) {
-            proxies.forEach(proxy -> proxy.reset(changed));
+            changed.forEach(link -> link.countResets(proxy(link.to()).disconnect(over(link))));
         }
     }
 
     void heal() {
         set(all(), Link.State.OPEN, Duration.ZERO);
-        proxies.forEach(PeerProxy::open);
+        proxies.forEach(TcpProxy::open);
     }
 
     /** Returns the index of the member that opened the connection between these ports. */
@@ -126,7 +160,7 @@ final class PeerNetwork implements AutoCloseable {
     @Override
     public void close() {
         heal();
-        proxies.forEach(PeerProxy::close);
+        proxies.forEach(TcpProxy::close);
     }
 
     private List<Integer> peers(int member) {

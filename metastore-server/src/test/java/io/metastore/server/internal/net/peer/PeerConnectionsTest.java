@@ -17,6 +17,7 @@ import io.metastore.server.internal.process.logging.LogSetup;
 import io.metastore.server.internal.process.logging.TestLogging;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FreePorts;
+import io.metastore.server.process.TcpProxy;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.ssl.JdkSslContext;
 import io.netty.handler.ssl.SslContextBuilder;
@@ -31,12 +32,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -54,6 +57,9 @@ class PeerConnectionsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
     private static final long CALLER = 1;
     private static final long CALLEE = 2;
+
+    /** Once the dialer sends this text, the proxy drops its further bytes but keeps the connection open. */
+    private static final String STALL = "stall-this-connection";
 
     private final List<AutoCloseable> resources = new ArrayList<>();
     private final int calleePort = FreePorts.next();
@@ -108,8 +114,19 @@ class PeerConnectionsTest {
         return URI.create("http://127.0.0.1:" + port);
     }
 
-    private TcpRelay relay(ServerSocket socket) throws IOException {
-        TcpRelay relay = new TcpRelay(socket, calleePort);
+    /** @param hidesOffer disables the private HTTP/2 setting, as an HTTP/2 proxy does */
+    private TcpProxy relay(ServerSocket socket, boolean hidesOffer) throws IOException {
+        TcpProxy relay = new TcpProxy(socket, 0, calleePort, _ -> {
+            AtomicBoolean stalled = new AtomicBoolean();
+            return chunk -> {
+                int offer = Preface.OFFER.length;
+                if (hidesOffer && Arrays.equals(Arrays.copyOf(chunk, offer), Preface.OFFER)) {
+                    chunk[offer - 1] = 0;
+                }
+                stalled.compareAndSet(false, new String(chunk, US_ASCII).contains(STALL));
+                return !stalled.get();
+            };
+        });
         resources.add(relay);
         return relay;
     }
@@ -133,10 +150,9 @@ class PeerConnectionsTest {
     @ParameterizedTest
     @CsvSource({"false,true", "false,false", "true,true"})
     void replacesASilentConnectionWhileTheOtherIsBusy(boolean grpc, boolean entries) throws Exception {
-        TcpRelay relay = relay(new ServerSocket());
-        relay.hidesOffer = grpc;
-        PeerNetwork caller = connect(relay.url("http"));
-        byte[] stall = TcpRelay.STALL.getBytes(US_ASCII);
+        TcpProxy relay = relay(new ServerSocket(), grpc);
+        PeerNetwork caller = connect(urlOf(relay.port()));
+        byte[] stall = STALL.getBytes(US_ASCII);
         Duration never = Duration.ofDays(1);
 
         var lost = entries
@@ -158,11 +174,11 @@ class PeerConnectionsTest {
     void slowLinkAndSlowHandlerKeepTheirConnections() throws Exception {
         CompletableFuture<PeerTransport.Reply> held = new CompletableFuture<>();
         callee.handle("hold", (from, body, reply) -> held.complete(reply));
-        TcpRelay relay = relay(new ServerSocket());
-        PeerNetwork caller = connect(relay.url("http"));
+        TcpProxy relay = relay(new ServerSocket(), false);
+        PeerNetwork caller = connect(urlOf(relay.port()));
         var slow = caller.call(CALLEE, "hold", Frame.EMPTY, TIMEOUT);
 
-        relay.nanosPerByte = 35_000;
+        relay.limitRequestsTo(28_500);
         assertEchoes(caller, 100_000);
 
         held.get().answeredLazily(Frame.EMPTY);
@@ -172,13 +188,12 @@ class PeerConnectionsTest {
 
     @Test
     void fallsBackToGrpcWhenOnlyHttp2IsServed() throws Exception {
-        TcpRelay relay = relay(new ServerSocket());
-        relay.hidesOffer = true;
+        TcpProxy relay = relay(new ServerSocket(), true);
 
-        assertEchoes(connect(relay.url("http")), 5 << 20);
+        assertEchoes(connect(urlOf(relay.port())), 5 << 20);
 
-        assertThat(relay.accepted).as("the offer and two gRPC connections").hasValueGreaterThanOrEqualTo(3);
-        assertThat(PeerDiscovery.askUntil(dialer, List.of(relay.url("http")), any -> true, TIMEOUT, failure -> {}))
+        assertThat(relay.accepted()).as("the offer and two gRPC connections").isGreaterThanOrEqualTo(3);
+        assertThat(PeerDiscovery.askUntil(dialer, List.of(urlOf(relay.port())), any -> true, TIMEOUT, failure -> {}))
                 .isPresent();
     }
 
@@ -190,8 +205,9 @@ class PeerConnectionsTest {
                         issued.certificate().toFile(), issued.key().toFile())
                 .sslProvider(SslProvider.JDK)
                 .build();
-        URI url = relay(tls.context().getServerSocketFactory().createServerSocket())
-                .url("https");
+        URI url = URI.create("https://"
+                + relay(tls.context().getServerSocketFactory().createServerSocket(), false)
+                        .endpoint());
         dialer = new PeerDialer(
                 PeerClientTls.load(new TlsConfig(
                         null,

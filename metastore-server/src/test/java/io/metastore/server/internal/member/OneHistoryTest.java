@@ -33,6 +33,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -82,6 +83,43 @@ class OneHistoryTest extends VolumeScenario {
         Stream.of(a, c).forEach(Node::assertOtherHistory);
         assertThat(a.launch(state, FORCE).has("old")).isTrue();
         assertThat(a.isMarked("superseded")).isFalse();
+    }
+
+    @Test
+    void forcedMemberKeepsItsIdAndDataAndTakesNewMembers() throws Exception {
+        Map<Flag, String> rocks = Map.of(Flag.STORAGE_ENGINE, "rocksdb");
+        Map<Flag, String> force = Map.of(Flag.STORAGE_ENGINE, "rocksdb", Flag.FORCE_NEW_CLUSTER, "true");
+        initial.forEach(node -> node.launch("new", rocks));
+        for (Node node : initial) {
+            node.put(node.name);
+        }
+        long id = c.voter().id();
+        initial.forEach(Node::kill);
+
+        List<String> keys = new ArrayList<>(List.of("a", "b", "c"));
+        for (Map<Flag, String> flags : List.of(force, rocks)) {
+            assertThat(c.launch("new", flags).members())
+                    .extracting(member -> member.getID())
+                    .containsExactly(id);
+            keys.add("later" + keys.size());
+            c.put(keys.getLast());
+            assertThat(c.voter().client().range("a", "z").getCount()).isEqualTo(keys.size());
+            c.kill();
+        }
+
+        Node added = new Node("added");
+        c.launch("new", rocks).voter().cluster().memberAdd(Requests.addMember(added.peerUrl, false));
+        initial = List.of(c, added);
+        added.launch("existing", rocks).put("last");
+        assertThat(added.voter().client().range("a", "z").getCount()).isEqualTo(keys.size() + 1);
+        assertThat(added.members()).hasSize(2);
+    }
+
+    @Test
+    void forceWithoutDataStartsNormally() throws Exception {
+        initial = List.of(a);
+        a.launch("new", FORCE).put("a");
+        assertThat(a.members()).hasSize(1);
     }
 
     /** Without auto, only the calls of the other members tell the survivor of them. */

@@ -26,11 +26,6 @@ public final class ProcessCluster implements AutoCloseable {
                 member -> member.advertising(advertisedPort.applyAsInt(member)));
     }
 
-    /** Creates a cluster with peer TLS, configured by the program's flags. */
-    static ProcessCluster withPeerTls(Program program, Path directory, int size) {
-        return new ProcessCluster(program, directory, size, (Consumer<ProcessMember>) ProcessMember::withPeerTls);
-    }
-
     /** Creates a cluster and lets {@code prepare} set each member's TLS, ports or condition. */
     public static ProcessCluster of(Program program, Path directory, int size, Consumer<ProcessMember> prepare) {
         return new ProcessCluster(program, directory, size, prepare);

@@ -59,6 +59,7 @@ class SelfHealingIT {
         try (ProcessCluster cluster = ProcessCluster.of(server, directory, 3, secure)) {
             cluster.members().forEach(member -> member.inState("auto"));
             cluster.start().members().forEach(member -> new AdminClient(member).awaitLinearizableRead());
+            assertThat(cluster.member(0).peerUrl()).startsWith("https://");
             RootByCertificate.enableAuth(cluster.member(0));
             Pace pace = new Pace(plan.eased());
             try (ClusterLoad load = new ClusterLoad(cluster, SEED, FULL, pace)) {

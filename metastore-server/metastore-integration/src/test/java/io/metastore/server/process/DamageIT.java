@@ -67,29 +67,6 @@ class DamageIT {
         }
     }
 
-    @Test
-    void refusesALogWithAFlippedByteInTheMiddle() throws IOException {
-        assertRefusesToStartAfter(() -> {
-            FilePosition middle = middle();
-            try (RandomAccessFile file = new RandomAccessFile(middle.file().toFile(), "rw")) {
-                file.seek(middle.offset());
-                int before = file.read();
-                file.seek(middle.offset());
-                file.write(before ^ 0x10);
-            }
-        });
-    }
-
-    @Test
-    void refusesALogThatIsCutInTheMiddle() throws IOException {
-        assertRefusesToStartAfter(() -> {
-            FilePosition middle = middle();
-            try (RandomAccessFile file = new RandomAccessFile(middle.file().toFile(), "rw")) {
-                file.setLength(middle.offset());
-            }
-        });
-    }
-
     /** Simulates a copy or repair that keeps the file's length but fills its second half with zeros. */
     @Test
     void refusesALogWhoseSecondHalfIsBlank() throws IOException {

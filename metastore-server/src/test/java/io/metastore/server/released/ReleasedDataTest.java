@@ -6,7 +6,6 @@ import static io.metastore.server.released.Archives.unpack;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.KVGrpc;
@@ -14,6 +13,7 @@ import io.metastore.api.rpc.PutRequest;
 import io.metastore.server.MetaStoreServer;
 import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
+import io.metastore.server.process.Requests;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -65,10 +65,7 @@ class ReleasedDataTest {
         withMember("default.etcd", engine, channel -> assertThat(state(channel)).isEqualTo(expected));
         withMember("default.etcd", engine, channel -> {
             assertThat(state(channel)).isEqualTo(expected);
-            var put = KVGrpc.newBlockingStub(channel)
-                    .put(PutRequest.newBuilder()
-                            .setKey(ByteString.copyFromUtf8("new"))
-                            .build());
+            var put = KVGrpc.newBlockingStub(channel).put(Requests.put("new"));
             assertThat(put.getHeader().getRevision()).isEqualTo(Long.parseLong(expected.get("revision")) + 1);
         });
     }
@@ -100,9 +97,7 @@ class ReleasedDataTest {
 
         withMember("standby.etcd", engine, channel -> {
             assertThat(state(channel)).isEqualTo(expected);
-            PutRequest put = PutRequest.newBuilder()
-                    .setKey(ByteString.copyFromUtf8("new"))
-                    .build();
+            PutRequest put = Requests.put("new");
             assertThatThrownBy(() -> KVGrpc.newBlockingStub(channel).put(put))
                     .hasMessageContaining("read-only standby");
         });

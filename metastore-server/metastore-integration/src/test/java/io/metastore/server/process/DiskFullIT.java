@@ -153,7 +153,7 @@ class DiskFullIT {
     }
 
     private static void addPeerUrl(ProcessMember member, ManagedChannel channel) {
-        long id = status(member).getHeader().getMemberId();
+        long id = TestClient.of(member).within(10).status().getHeader().getMemberId();
         var unused = ClusterGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(30, TimeUnit.SECONDS)
                 .memberUpdate(MemberUpdateRequest.newBuilder()
@@ -169,22 +169,18 @@ class DiskFullIT {
                 () -> "%s becomes leader; log tail of m1:%n%s"
                         .formatted(next.memberName(), cluster.member(0).logTail()),
                 () -> {
-                    StatusResponse wanted = status(next);
+                    StatusResponse wanted = TestClient.of(next).within(10).status();
                     if (wanted.getLeader() == wanted.getHeader().getMemberId()) {
                         return true;
                     }
                     for (ProcessMember member : cluster.members()) {
-                        StatusResponse status = status(member);
+                        StatusResponse status = TestClient.of(member).within(10).status();
                         if (status.getLeader() == status.getHeader().getMemberId()) {
                             transferLeadership(member, wanted.getHeader().getMemberId());
                         }
                     }
                     return false;
                 });
-    }
-
-    private static StatusResponse status(ProcessMember member) {
-        return TestClient.of(member).within(10).status();
     }
 
     private static void transferLeadership(ProcessMember leader, long target) {

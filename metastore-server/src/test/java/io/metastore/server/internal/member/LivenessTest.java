@@ -1,7 +1,5 @@
 package io.metastore.server.internal.member;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.grpc.StatusRuntimeException;
 import io.metastore.api.rpc.MemberPromoteRequest;
 import io.metastore.api.rpc.MemberRemoveRequest;
@@ -143,7 +141,6 @@ class LivenessTest {
     @AfterEach
     void close() {
         cluster.close();
-        assertThat(cluster.failures).isEmpty();
     }
 
     private void assertAvailableWith(Collection<String> live, boolean restartAll) throws Exception {

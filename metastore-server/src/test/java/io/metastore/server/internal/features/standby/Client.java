@@ -37,6 +37,7 @@ import io.metastore.internal.remote.Login;
 import io.metastore.internal.remote.SnapshotDownload;
 import io.metastore.server.internal.features.standby.command.StandbyCommand;
 import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.Requests;
 import io.metastore.storage.backup.EtcdSnapshotReader;
@@ -55,7 +56,7 @@ import java.util.function.Predicate;
 
 /** A blocking client with failover. It logs in as root once auth is enabled. */
 final class Client implements AutoCloseable {
-    static final String PASSWORD = "root-secret";
+    static final String PASSWORD = LocalCluster.ROOT_PASSWORD;
     static final Duration BOUND = Duration.ofSeconds(60);
 
     private final CallTimer timer = new CallTimer(Thread::new);

@@ -31,6 +31,7 @@ import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.MemberControl;
 import io.metastore.server.internal.replication.FenceStatus;
+import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.Requests;
 import java.nio.file.Path;
@@ -58,14 +59,14 @@ class FenceTest {
     @TempDir
     Path directory;
 
-    private EmbeddedMembers source;
-    private EmbeddedMembers standby;
+    private LocalCluster source;
+    private LocalCluster standby;
     private Client theirs;
     private Client ours;
 
     private void follow(int sourceSize) throws Exception {
-        source = new EmbeddedMembers(directory.resolve("source"), sourceSize);
-        standby = new EmbeddedMembers(directory.resolve("standby"), 1).following(source);
+        source = LocalCluster.stopped(directory.resolve("source"), sourceSize);
+        standby = LocalCluster.stopped(directory.resolve("standby"), 1).following(source);
         source.start();
         theirs = new Client(source.urls());
         ours = new Client(standby.urls());
@@ -201,7 +202,7 @@ class FenceTest {
         assertStaysUnfenced();
     }
 
-    private EmbeddedMembers wipeSource() throws Exception {
+    private LocalCluster wipeSource() throws Exception {
         source.close();
         MoreFiles.deleteRecursively(source.dataDir(0), RecursiveDeleteOption.ALLOW_INSECURE);
         return source;

@@ -15,6 +15,7 @@ import io.metastore.raft.internal.storage.Directories;
 import io.metastore.raft.internal.storage.MarksFile;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
+import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.Requests;
@@ -46,7 +47,7 @@ class SkippedRevisionsTest {
     @Test
     void restoredMembersAgreeOnARevisionAboveAllLostOnes() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
-        try (EmbeddedMembers members = new EmbeddedMembers(directory.resolve("members"), 3);
+        try (LocalCluster members = LocalCluster.stopped(directory.resolve("members"), 3);
                 Client client = new Client(members.urls())) {
             members.start();
             client.put("a", "old");
@@ -82,7 +83,7 @@ class SkippedRevisionsTest {
     @Test
     void onlyABumpOfZeroGivesEtcdsNumbersAndItKeepsAnEarlierGap() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
-        try (EmbeddedMembers members = new EmbeddedMembers(directory.resolve("members"), 1);
+        try (LocalCluster members = LocalCluster.stopped(directory.resolve("members"), 1);
                 Client client = new Client(members.urls())) {
             members.start();
             long saved = client.put("a", "saved");
@@ -113,7 +114,7 @@ class SkippedRevisionsTest {
     @ParameterizedTest
     @CsvSource({"1, 0", "2, 1", "3, 0", "3, 1"})
     void everyForceSkipsRevisions(int size, int survivor) throws Exception {
-        try (EmbeddedMembers members = new EmbeddedMembers(directory.resolve("members"), size);
+        try (LocalCluster members = LocalCluster.stopped(directory.resolve("members"), size);
                 Client client = new Client(List.of(members.urls().get(survivor)))) {
             members.start();
             long last = client.put("a", "1");
@@ -134,7 +135,7 @@ class SkippedRevisionsTest {
     @Test
     void compactionInsideAGapKeepsThatManyRevisions() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
-        try (EmbeddedMembers members = new EmbeddedMembers(directory.resolve("members"), 1);
+        try (LocalCluster members = LocalCluster.stopped(directory.resolve("members"), 1);
                 Client client = new Client(members.urls())) {
             members.start();
             long first = client.put("a", "1");
@@ -163,7 +164,7 @@ class SkippedRevisionsTest {
 
     @Test
     void membersWhoseVolumesWerePutBackSkipRevisions() throws Exception {
-        try (EmbeddedMembers members = new EmbeddedMembers(directory.resolve("members"), 3);
+        try (LocalCluster members = LocalCluster.stopped(directory.resolve("members"), 3);
                 Client client = new Client(members.urls())) {
             members.start();
             members.close();
@@ -192,7 +193,7 @@ class SkippedRevisionsTest {
     }
 
     /** Waits until the member has stored that all members have the entries that are committed now. */
-    private static void awaitMarksOfAllAt(EmbeddedMembers members, int member) {
+    private static void awaitMarksOfAllAt(LocalCluster members, int member) {
         Path file = Directories.voterMarks(members.dataDir(member).resolve("member/raft"));
         long committed;
         try (Client any = new Client(members.urls())) {
@@ -213,8 +214,9 @@ class SkippedRevisionsTest {
     @Test
     void standbyCopiesGapsAndCompactionsButStopsIfItHasALostRevision() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
-        try (EmbeddedMembers source = new EmbeddedMembers(directory.resolve("source"), 1);
-                EmbeddedMembers standby = new EmbeddedMembers(directory.resolve("standby"), 1).following(source);
+        try (LocalCluster source = LocalCluster.stopped(directory.resolve("source"), 1);
+                LocalCluster standby =
+                        LocalCluster.stopped(directory.resolve("standby"), 1).following(source);
                 Client theirs = new Client(source.urls());
                 Client ours = new Client(standby.urls())) {
             source.start();
@@ -256,8 +258,9 @@ class SkippedRevisionsTest {
     @Test
     void forcedStandbyKeepsFollowingAndItsPromotionPassesARestoredSource() throws Exception {
         Path snapshot = directory.resolve("snapshot.db");
-        try (EmbeddedMembers source = new EmbeddedMembers(directory.resolve("source"), 1);
-                EmbeddedMembers standby = new EmbeddedMembers(directory.resolve("standby"), 3).following(source);
+        try (LocalCluster source = LocalCluster.stopped(directory.resolve("source"), 1);
+                LocalCluster standby =
+                        LocalCluster.stopped(directory.resolve("standby"), 3).following(source);
                 Client theirs = new Client(source.urls());
                 Client ours = new Client(List.of(standby.urls().get(0)))) {
             source.start();
@@ -281,14 +284,14 @@ class SkippedRevisionsTest {
 
     @Test
     void continuousBackupReplaysAcrossAForce() throws Exception {
-        try (EmbeddedMembers members = new EmbeddedMembers(directory.resolve("members"), 3);
+        try (LocalCluster members = LocalCluster.stopped(directory.resolve("members"), 3);
                 Client client = new Client(List.of(members.urls().get(0)))) {
             members.flags.putAll(
                     Map.of(Flag.BACKUP_DIR, directory.resolve("backup").toString(), Flag.BACKUP_INTERVAL, "100ms"));
             members.start();
             long before = client.put("a", "before");
             awaitExport(before);
-            // An election after m0 had stopped would add an entry that it lacks, and the force would start a second
+            // An election after m1 had stopped would add an entry that it lacks, and the force would start a second
             // timeline.
             members.server(2).close();
             members.server(1).close();

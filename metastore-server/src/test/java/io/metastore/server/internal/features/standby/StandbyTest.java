@@ -28,6 +28,7 @@ import io.metastore.server.MemberControl;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.features.backup.continuous.restore.BackupCommand;
 import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
 import io.metastore.server.process.FreePorts;
@@ -69,15 +70,15 @@ class StandbyTest {
     Path directory;
 
     private final HttpClient http = HttpClient.newHttpClient();
-    private EmbeddedMembers source;
-    private EmbeddedMembers standby;
+    private LocalCluster source;
+    private LocalCluster standby;
     private Client theirs;
     private Client ours;
 
     @BeforeEach
     void startSource() throws Exception {
-        source = new EmbeddedMembers(directory.resolve("source"), 1);
-        standby = new EmbeddedMembers(directory.resolve("standby"), 1).following(source);
+        source = LocalCluster.stopped(directory.resolve("source"), 1);
+        standby = LocalCluster.stopped(directory.resolve("standby"), 1).following(source);
         source.start();
         theirs = new Client(source.urls());
         ours = new Client(standby.urls());
@@ -226,7 +227,7 @@ class StandbyTest {
 
     @Test
     void anUnlistedMemberOfTheSourceCountsAsRunning() throws Exception {
-        try (EmbeddedMembers pair = new EmbeddedMembers(directory.resolve("pair"), 2)) {
+        try (LocalCluster pair = LocalCluster.stopped(directory.resolve("pair"), 2)) {
             pair.start();
             standby.addMember();
             standby.flags.put(Flag.STANDBY_OF, pair.urls().get(0));
@@ -282,7 +283,7 @@ class StandbyTest {
                         Client.BOUND,
                         () -> assertThat(ours.command("promote", "--force").text())
                                 .containsIgnoringCase("promoted at"))
-                .containsAnyOf("Member m" + follower + " did not probe", "Already promoted");
+                .containsAnyOf("Member m" + (follower + 1) + " did not probe", "Already promoted");
     }
 
     @ParameterizedTest
@@ -304,7 +305,7 @@ class StandbyTest {
         assertThat(theirs.alarms()).isEmpty();
 
         source.close();
-        try (EmbeddedMembers other = new EmbeddedMembers(directory.resolve("other"), 1)) {
+        try (LocalCluster other = LocalCluster.stopped(directory.resolve("other"), 1)) {
             other.flags.put(Flag.LISTEN_CLIENT_URLS, source.urls().get(0));
             other.start();
             awaitSplitBrain(0);
@@ -455,7 +456,7 @@ class StandbyTest {
     void refusesAnotherSourceAndAClusterWithData() throws Exception {
         follow();
         standby.close();
-        try (EmbeddedMembers other = new EmbeddedMembers(directory.resolve("other"), 1)) {
+        try (LocalCluster other = LocalCluster.stopped(directory.resolve("other"), 1)) {
             other.start();
             try (Client stranger = new Client(other.urls())) {
                 stranger.addUser("root", "another password", "root");
@@ -549,7 +550,7 @@ class StandbyTest {
 
         assertThat(restore(backup, 6)).isNotZero();
         assertThat(restore(backup, 4)).isZero();
-        try (EmbeddedMembers restored = new EmbeddedMembers(directory, 1);
+        try (LocalCluster restored = LocalCluster.stopped(directory, 1);
                 Client client = new Client(restored.urls())) {
             restored.flags.put(Flag.DATA_DIR, directory.resolve("restored4").toString());
             restored.start();
@@ -584,7 +585,7 @@ class StandbyTest {
         assertPromotionFails("--fence", "the source is now at revision 3");
 
         standby.close();
-        try (EmbeddedMembers other = new EmbeddedMembers(directory.resolve("other"), 1)) {
+        try (LocalCluster other = LocalCluster.stopped(directory.resolve("other"), 1)) {
             other.start();
             standby.following(other).start();
             assertThat(ours.command("promote", "--fence").text())

@@ -55,7 +55,6 @@ class CorruptionTest {
     void close() {
         if (cluster != null) {
             cluster.close();
-            assertThat(cluster.failures).isEmpty();
         }
     }
 

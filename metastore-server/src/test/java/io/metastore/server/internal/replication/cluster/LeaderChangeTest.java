@@ -59,7 +59,6 @@ class LeaderChangeTest {
     @AfterEach
     void stop() {
         cluster.close();
-        assertThat(cluster.failures).isEmpty();
     }
 
     @Test

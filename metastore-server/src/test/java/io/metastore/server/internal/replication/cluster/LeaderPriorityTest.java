@@ -43,7 +43,6 @@ class LeaderPriorityTest {
     @AfterEach
     void close() {
         cluster.close();
-        assertThat(cluster.failures).isEmpty();
     }
 
     private LocalMember restart(LocalMember member, int priority) {

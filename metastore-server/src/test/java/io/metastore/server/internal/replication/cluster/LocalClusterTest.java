@@ -80,7 +80,6 @@ class LocalClusterTest {
     void close() {
         if (cluster != null) {
             cluster.close();
-            assertThat(cluster.failures).isEmpty();
         }
     }
 

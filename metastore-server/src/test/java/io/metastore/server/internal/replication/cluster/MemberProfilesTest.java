@@ -95,12 +95,14 @@ class MemberProfilesTest {
     void smallLearnerStopsInsteadOfLimitingLeases() throws Exception {
         try (LocalCluster cluster = new LocalCluster(directory, 1, LARGE)) {
             add(cluster, "m2", true);
-            cluster.join("m2", SMALL);
+            LocalMember learner = cluster.join("m2", SMALL);
 
             grantTooManyLeases(cluster.awaitLeader());
 
             Eventually.await(LocalCluster.BOUND, () -> "the learner stops", () -> !cluster.failures.isEmpty());
             assertThat(cluster.failures).allMatch(failure -> failure.matches("m2: .*raise --memory-budget to.*"));
+            cluster.stop(learner);
+            cluster.failures.clear();
         }
     }
 

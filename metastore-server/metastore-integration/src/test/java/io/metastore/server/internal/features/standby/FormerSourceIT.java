@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.MemberListRequest;
 import io.metastore.server.config.Flag;
+import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.ProcessMember;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ class FormerSourceIT {
     @Test
     void promotedClusterWithTheSourcesIdsAndAddressDoesNotReportItself() throws IOException {
         try (ProcessMember source = new ProcessMember(Sites.etcd(), directory.resolve("source")).start();
-                EmbeddedMembers standby = new EmbeddedMembers(directory.resolve("standby"), 1);
+                LocalCluster standby = LocalCluster.stopped(directory.resolve("standby"), 1);
                 Client theirs = new Client(List.of(source.clientUrl()));
                 Client ours = new Client(standby.urls())) {
             standby.flags.putAll(Map.of(
@@ -35,7 +36,7 @@ class FormerSourceIT {
                     Flag.INITIAL_ADVERTISE_PEER_URLS,
                     source.peerUrl(),
                     Flag.INITIAL_CLUSTER,
-                    "m0=" + source.peerUrl()));
+                    "m1=" + source.peerUrl()));
             standby.start();
             ours.awaitVerified(theirs.put("a", "1"));
             assertThat(ours.call(ClusterGrpc.getMemberListMethod(), MemberListRequest.getDefaultInstance())

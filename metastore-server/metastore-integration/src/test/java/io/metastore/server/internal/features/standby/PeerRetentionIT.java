@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.metastore.api.rpc.HashKVRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
 import io.metastore.server.config.Flag;
+import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Eventually;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PeerRetentionIT {
     @Test
     void aFullMemberCompactsOnlyAsFarAsItsPeersAllow(@TempDir Path directory) throws Exception {
-        try (EmbeddedMembers cluster = new EmbeddedMembers(directory, 3);
+        try (LocalCluster cluster = LocalCluster.stopped(directory, 3);
                 Client client = new Client(cluster.urls().subList(0, 1))) {
             cluster.flags.put(Flag.AUTO_COMPACTION_MODE, "quota");
             cluster.start();
@@ -49,7 +50,7 @@ class PeerRetentionIT {
         }
     }
 
-    private static void restart(EmbeddedMembers cluster, int member, String mode, String retention) {
+    private static void restart(LocalCluster cluster, int member, String mode, String retention) {
         cluster.kill(member);
         cluster.flags.putAll(Map.of(Flag.AUTO_COMPACTION_MODE, mode, Flag.AUTO_COMPACTION_RETENTION, retention));
         cluster.start();

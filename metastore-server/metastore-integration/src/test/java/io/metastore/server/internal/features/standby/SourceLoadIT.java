@@ -8,8 +8,10 @@ import io.metastore.api.rpc.AlarmType;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.server.config.Flag;
 import io.metastore.server.internal.features.standby.source.Source;
+import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Members;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.Requests;
@@ -45,7 +47,7 @@ class SourceLoadIT {
 
     private final Closer closer = Closer.create();
     private ProcessMember etcd;
-    private EmbeddedMembers standby;
+    private LocalCluster standby;
     private Client theirs;
     private Client ours;
 
@@ -57,7 +59,7 @@ class SourceLoadIT {
                 1);
         closer.register(source::close);
         etcd = source.start().member(0);
-        standby = new EmbeddedMembers(directory.resolve("standby"), 1).following(Members.ofProcesses(source));
+        standby = LocalCluster.stopped(directory.resolve("standby"), 1).following(Members.ofProcesses(source));
         closer.register(standby::close);
         standby.flags.put(Flag.MEMORY_BUDGET, Integer.toString(64 << 20));
         theirs = new Client(List.of(etcd.clientUrl()));

@@ -14,8 +14,10 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.internal.remote.CallException;
 import io.metastore.server.MemberControl;
 import io.metastore.server.config.Flag;
+import io.metastore.server.internal.replication.cluster.LocalCluster;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.Members;
 import io.metastore.server.process.ProcessCluster;
 import io.metastore.server.process.Program;
 import java.nio.charset.StandardCharsets;
@@ -67,9 +69,10 @@ class StandbyIT {
         System.out.println("StandbyIT source=" + kind + " seed=" + seed);
         Random random = new Random(seed);
         try (Members source = kind.equals("metastore")
-                        ? new EmbeddedMembers(directory.resolve("source"), SIZE)
+                        ? LocalCluster.stopped(directory.resolve("source"), SIZE)
                         : etcd(kind, SIZE);
-                EmbeddedMembers standby = new EmbeddedMembers(directory.resolve("standby"), SIZE).following(source);
+                LocalCluster standby =
+                        LocalCluster.stopped(directory.resolve("standby"), SIZE).following(source);
                 Client theirs = new Client(source.urls());
                 Client ours = new Client(standby.urls())) {
             standby.flags.put(Flag.SNAPSHOT_COUNT, "50");
@@ -149,10 +152,10 @@ class StandbyIT {
             }
         }));
         new Thread(writer).start();
-        boolean etcd = !(source instanceof EmbeddedMembers);
+        boolean etcd = !(source instanceof LocalCluster);
         FutureTask<Throwable> staleRead = new FutureTask<>(() -> {
             Eventually.answer(Client.BOUND, () -> ours.put("first", "1"));
-            Channel member = new MemberControl(((EmbeddedMembers) source).server(0)).directChannel();
+            Channel member = new MemberControl(((LocalCluster) source).server(0)).directChannel();
             return catchThrowable(() -> KVGrpc.newBlockingStub(member)
                     .range(RangeRequest.newBuilder()
                             .setKey(Client.bytes("first"))
@@ -222,7 +225,8 @@ class StandbyIT {
     @Test
     void detectsAChangedByteInEtcdsDatabase() throws Exception {
         try (Members source = etcd("etcd", 1);
-                EmbeddedMembers standby = new EmbeddedMembers(directory.resolve("standby"), 1).following(source);
+                LocalCluster standby =
+                        LocalCluster.stopped(directory.resolve("standby"), 1).following(source);
                 Client theirs = new Client(source.urls());
                 Client ours = new Client(standby.urls())) {
             source.start();

@@ -1,11 +1,9 @@
-package io.metastore.server.internal.features.standby;
+package io.metastore.server.process;
 
-import io.metastore.server.process.ProcessCluster;
-import io.metastore.server.process.ProcessMember;
 import java.util.List;
 
 /** A cluster whose members keep their ports across crashes. */
-interface Members extends AutoCloseable {
+public interface Members extends AutoCloseable {
     List<String> urls();
 
     void kill(int member);

@@ -1,6 +1,7 @@
 package io.metastore.bench.client;
 
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** Blocking calls on one connection. Thread-safe. A failed call throws an unchecked exception. */
@@ -21,9 +22,12 @@ public interface Client extends AutoCloseable {
         }
     }
 
+    /** A key and its value, as the server returned them. */
+    record Entry(String key, String value) {}
+
     /** Receives the events of one watch, one at a time. */
     interface Listener {
-        void onPut(long revision, String value);
+        void onPut(long revision, Entry entry);
 
         void onFailure(Throwable cause);
     }
@@ -33,12 +37,12 @@ public interface Client extends AutoCloseable {
 
     /** A linearizable read. */
     @Nullable
-    String get(String key);
+    Entry get(String key);
 
     void delete(String key);
 
-    /** Reads the first keys with the prefix, and their values. Returns their number. */
-    int range(String prefix, int limit);
+    /** Reads the first keys with the prefix, and their values. */
+    List<Entry> range(String prefix, int limit);
 
     /** Runs a transaction that puts the key if it is absent, and otherwise reads it. Returns whether it was absent. */
     boolean create(String key, String value);

@@ -58,9 +58,13 @@ final class JetcdClient implements Client {
     }
 
     @Override
-    public @Nullable String get(String key) {
+    public @Nullable Entry get(String key) {
         List<KeyValue> found = await(kv.get(bytes(key))).getKvs();
-        return found.isEmpty() ? null : found.getFirst().getValue().toString(UTF_8);
+        return found.isEmpty() ? null : entry(found.getFirst());
+    }
+
+    private static Entry entry(KeyValue kv) {
+        return new Entry(kv.getKey().toString(UTF_8), kv.getValue().toString(UTF_8));
     }
 
     @Override
@@ -69,9 +73,11 @@ final class JetcdClient implements Client {
     }
 
     @Override
-    public int range(String prefix, int limit) {
+    public List<Entry> range(String prefix, int limit) {
         GetOption option = GetOption.builder().isPrefix(true).withLimit(limit).build();
-        return await(kv.get(bytes(prefix), option)).getKvs().size();
+        return await(kv.get(bytes(prefix), option)).getKvs().stream()
+                .map(JetcdClient::entry)
+                .toList();
     }
 
     @Override
@@ -97,9 +103,8 @@ final class JetcdClient implements Client {
                 response -> {
                     created.complete(null);
                     response.getEvents()
-                            .forEach(event -> listener.onPut(
-                                    event.getKeyValue().getModRevision(),
-                                    event.getKeyValue().getValue().toString(UTF_8)));
+                            .forEach(event ->
+                                    listener.onPut(event.getKeyValue().getModRevision(), entry(event.getKeyValue())));
                 },
                 failure -> {
                     created.completeExceptionally(failure);

@@ -16,6 +16,7 @@ import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthenticateRequest;
 import io.metastore.api.rpc.DeleteRangeRequest;
 import io.metastore.api.rpc.KVGrpc;
+import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.WatchCreateRequest;
@@ -100,11 +101,13 @@ public final class StubClient implements Client {
     }
 
     @Override
-    public @Nullable String get(String key) {
+    public @Nullable Entry get(String key) {
         RangeResponse response = call(kv -> kv.range(Requests.get(copyFromUtf8(key))));
-        return response.getKvsCount() == 0
-                ? null
-                : response.getKvs(0).getValue().toStringUtf8();
+        return response.getKvsCount() == 0 ? null : entry(response.getKvs(0));
+    }
+
+    private static Entry entry(KeyValue kv) {
+        return new Entry(kv.getKey().toStringUtf8(), kv.getValue().toStringUtf8());
     }
 
     @Override
@@ -113,8 +116,10 @@ public final class StubClient implements Client {
     }
 
     @Override
-    public int range(String prefix, int limit) {
-        return call(kv -> kv.range(Requests.directory(prefix, limit))).getKvsCount();
+    public List<Entry> range(String prefix, int limit) {
+        return call(kv -> kv.range(Requests.directory(prefix, limit))).getKvsList().stream()
+                .map(StubClient::entry)
+                .toList();
     }
 
     @Override
@@ -181,10 +186,7 @@ public final class StubClient implements Client {
                 watch.created().complete(null);
             }
             response.getEventsList()
-                    .forEach(event -> watch.listener()
-                            .onPut(
-                                    event.getKv().getModRevision(),
-                                    event.getKv().getValue().toStringUtf8()));
+                    .forEach(event -> watch.listener().onPut(event.getKv().getModRevision(), entry(event.getKv())));
         }
 
         @Override

@@ -1,7 +1,7 @@
 package io.metastore.bench.report;
 
-import com.sun.management.OperatingSystemMXBean;
 import io.metastore.bench.figures.Figures;
+import io.metastore.bench.figures.Machine;
 import io.metastore.bench.figures.Spread;
 import io.metastore.bench.jmh.Alternation;
 import io.metastore.bench.server.Cluster;
@@ -11,15 +11,12 @@ import io.metastore.bench.workload.Comparison;
 import io.metastore.bench.workload.Plan;
 import java.io.IOException;
 import java.io.PrintStream;
-import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.time.LocalDate;
-import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -86,16 +83,11 @@ final class Measurement {
     }
 
     private void describe() throws IOException {
-        OperatingSystemMXBean system = ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class);
         Map<String, String> facts = figures.conditions();
-        facts.put("date", LocalDate.now(ZoneOffset.UTC).toString());
+        Machine.describe(facts);
         facts.put("jmh-commit", Alternation.commit());
         facts.put("profile", profile.name());
         facts.put("rounds", Integer.toString(profile.rounds()));
-        facts.put("os", system.getName() + " " + system.getVersion());
-        facts.put("cpu", system.getAvailableProcessors() + " cores, " + system.getArch());
-        facts.put("memory-gib", Long.toString(Math.round(system.getTotalMemorySize() / (double) (1 << 30))));
-        facts.put("java", System.getProperty("java.version"));
         facts.put("fsync-ms", Spread.text(fsyncMillis()));
         facts.put("flags", String.join(" ", programs.getFirst().arguments()));
         facts.put("start-up-cache", Boolean.toString(hasStartUpCache(programs.getFirst())));

@@ -5,18 +5,19 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /** The members under load: a user's running cluster, or new processes that closing kills and deletes. */
 public final class Cluster implements AutoCloseable {
-    private static final String READY = "ready to serve client requests";
     private static final Duration START_LIMIT = Duration.ofMinutes(3);
     private static final long QUOTA_BYTES = 8L << 30;
 
@@ -93,13 +94,29 @@ public final class Cluster implements AutoCloseable {
         long deadline = System.nanoTime() + START_LIMIT.toNanos();
         for (int i = 0; i < peers.size(); i++) {
             Path log = directory.resolve(i + ".log");
-            while (!Files.readString(log).contains(READY)) {
+            while (ask(i, "/readyz").isEmpty()) {
                 if (!processes.get(i).isAlive() || System.nanoTime() - deadline > 0) {
                     throw new IllegalStateException(name + " did not start:\n" + Files.readString(log));
                 }
                 Thread.sleep(20);
             }
         }
+    }
+
+    /** Returns the body of a successful response. */
+    private Optional<String> ask(int member, String path) throws InterruptedException {
+        try {
+            return Optional.of(usage.get(connection.members().get(member).resolve(path)))
+                    .filter(response -> response.statusCode() == 200)
+                    .map(HttpResponse::body);
+        } catch (IOException notServed) {
+            return Optional.empty();
+        }
+    }
+
+    /** Returns the first member's response to {@code /version}. */
+    public String version() throws InterruptedException {
+        return ask(0, "/version").orElse("unknown").strip();
     }
 
     public String name() {

@@ -42,10 +42,7 @@ final class UsageReader implements AutoCloseable {
         Map<String, Double> threads = new HashMap<>();
         try {
             for (URI member : members) {
-                HttpRequest request = HttpRequest.newBuilder(member.resolve("/metrics"))
-                        .timeout(Client.TIMEOUT)
-                        .build();
-                add(http.send(request, HttpResponse.BodyHandlers.ofString()).body(), values);
+                add(get(member.resolve("/metrics")).body(), values);
             }
         } catch (IOException noMetrics) {
             // A proxy may not serve them, and a sum of only some members would be wrong.
@@ -59,6 +56,11 @@ final class UsageReader implements AutoCloseable {
             addDisk(directory, values);
         }
         return new Usage(seconds, values, threads);
+    }
+
+    HttpResponse<String> get(URI url) throws IOException, InterruptedException {
+        return http.send(
+                HttpRequest.newBuilder(url).timeout(Client.TIMEOUT).build(), HttpResponse.BodyHandlers.ofString());
     }
 
     private static void add(String samples, Map<String, Double> sums) {

@@ -14,7 +14,7 @@ final class ConnectionOptions {
     private static final String PASSWORD = "ETCDCTL_PASSWORD";
 
     @Option(
-            names = "--endpoint",
+            names = {"--endpoint", "--endpoints"},
             split = ",",
             paramLabel = "URL",
             description = "client URLs of a running cluster; without it, the command starts its own server")

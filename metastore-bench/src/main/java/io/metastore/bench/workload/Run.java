@@ -1,5 +1,7 @@
 package io.metastore.bench.workload;
 
+import com.google.common.base.Throwables;
+import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.metastore.bench.client.Client;
 import io.metastore.bench.client.StubClient;
@@ -10,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 
@@ -34,20 +37,33 @@ final class Run {
     /** Returns the figures. With {@code compacts}, it finally compacts the cluster's whole history. */
     Map<String, Double> execute(boolean compacts) throws InterruptedException {
         try (StubClient admin = new StubClient(cluster.connection(), 0)) {
-            if (admin.range(prefix, 1) > 0) {
+            if (!admin.range(prefix, 1).isEmpty()) {
                 throw new IllegalStateException("the new prefix " + prefix + " already has keys");
             }
+        } catch (StatusRuntimeException e) {
+            throw cannotUse(0, e);
         }
         try {
             return connectAndMeasure();
         } finally {
-            // An interrupted thread could make no call.
-            boolean interrupted = Thread.interrupted();
-            cleanUp(compacts);
-            if (interrupted) {
-                Thread.currentThread().interrupt();
-            }
+            // Ctrl-C interrupts this thread, which would cancel the deletion. Joining ignores that.
+            CompletableFuture.runAsync(() -> cleanUp(compacts), Thread::startVirtualThread)
+                    .join();
         }
+    }
+
+    /** Describes the failure of a first call in one line, with its remedy. */
+    private IllegalStateException cannotUse(int member, RuntimeException failure) {
+        String remedy = switch (Status.fromThrowable(failure).getCode()) {
+            case PERMISSION_DENIED ->
+                "; the user must read and write " + plan.data().parent() + ", or pass another --key-prefix";
+            case INVALID_ARGUMENT, UNAUTHENTICATED -> "; check --user and its password";
+            case UNAVAILABLE, DEADLINE_EXCEEDED -> "; check --endpoint, --cacert, --cert and --key";
+            default -> "";
+        };
+        return new IllegalStateException(
+                "cannot use " + cluster.connection().members().get(member) + ": "
+                        + Throwables.getRootCause(failure).getMessage() + remedy);
     }
 
     /** Tries each member, because the load may have outlived one. */
@@ -73,9 +89,13 @@ final class Run {
         List<Client> clients = new ArrayList<>();
         try {
             for (int member = 0; member < cluster.connection().members().size(); member++) {
-                clients.add(plan.client().connect(cluster.connection(), member));
-                // Connects, and fails early without the permission to write.
-                var _ = clients.getLast().put(prefix + "connected", "");
+                try {
+                    clients.add(plan.client().connect(cluster.connection(), member));
+                    // Connects, and fails early without the permission to write.
+                    var _ = clients.getLast().put(prefix + "connected", "");
+                } catch (RuntimeException e) {
+                    throw cannotUse(member, e);
+                }
             }
             return measure(new Scripts(plan, prefix).prepare(clients.getFirst()), clients);
         } finally {

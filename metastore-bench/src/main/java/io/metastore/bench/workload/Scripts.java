@@ -2,7 +2,11 @@ package io.metastore.bench.workload;
 
 import com.google.common.hash.Hashing;
 import io.metastore.bench.client.Client;
+import io.metastore.bench.client.Client.Entry;
 import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Random;
 
 /** Creates the script of each workload. Keys and values depend only on the plan, so every run does the same work. */
@@ -13,6 +17,8 @@ final class Scripts {
     private final Plan plan;
     private final String prefix;
     private final String padding;
+    /** The keys of W3, with the numbers of their values. Only {@link #prepare} writes to it. */
+    private final Map<String, Integer> mixedKeys = new HashMap<>();
 
     Scripts(Plan plan, String prefix) {
         this.plan = plan;
@@ -30,6 +36,7 @@ final class Scripts {
             case W3 -> {
                 for (int key = 0; key < MIXED_KEYS; key++) {
                     var _ = client.put(key(0, key), value(key));
+                    mixedKeys.put(key(0, key), key);
                 }
                 yield this::mix;
             }
@@ -52,7 +59,7 @@ final class Scripts {
     }
 
     private static void expect(Client client, String key, String value) {
-        if (!value.equals(client.get(key))) {
+        if (!new Entry(key, value).equals(client.get(key))) {
             throw new IllegalStateException("a get of " + key + " did not return the last put");
         }
     }
@@ -68,23 +75,25 @@ final class Scripts {
         return "put";
     }
 
-    /** The keys are bounded, or a faster server would have more to read. */
+    /** The keys are bounded, or a faster server would have more to read. Workers share them, so each keeps one value. */
     private String mix(Client client, int worker, long number) {
         int draw = Hashing.murmur3_32_fixed(worker).hashLong(number).asInt();
-        String key = key(0, Math.floorMod(draw, MIXED_KEYS));
+        int index = Math.floorMod(draw, MIXED_KEYS);
+        String key = key(0, index);
         return switch ((int) ((worker + number) % 10)) {
             case 0, 2, 5, 7 -> {
-                var _ = client.put(key, value(number));
+                var _ = client.put(key, value(index));
                 yield "put";
             }
             case 1, 3, 6, 8 -> {
-                var _ = client.get(key);
+                Entry found = client.get(key);
+                if (found != null && !found.equals(new Entry(key, value(index)))) {
+                    throw new IllegalStateException("a get of " + key + " returned what no worker has put there");
+                }
                 yield "get";
             }
             case 4 -> {
-                if (client.range(prefix, RANGE_LIMIT) != RANGE_LIMIT) {
-                    throw new IllegalStateException("a range did not return " + RANGE_LIMIT + " keys");
-                }
+                checkRange(client.range(prefix, RANGE_LIMIT));
                 yield "range";
             }
             default -> {
@@ -92,6 +101,23 @@ final class Scripts {
                 yield "delete";
             }
         };
+    }
+
+    private void checkRange(List<Entry> entries) {
+        if (entries.size() != RANGE_LIMIT) {
+            throw new IllegalStateException("a range did not return " + RANGE_LIMIT + " keys");
+        }
+        String previous = "";
+        for (Entry entry : entries) {
+            Integer index = mixedKeys.get(entry.key());
+            if (index == null || !entry.value().equals(value(index))) {
+                throw new IllegalStateException("a range returned what no worker has put, at " + entry.key());
+            }
+            if (entry.key().compareTo(previous) <= 0) {
+                throw new IllegalStateException("a range returned " + entry.key() + " after " + previous);
+            }
+            previous = entry.key();
+        }
     }
 
     private String create(Client client, int worker, long number) {

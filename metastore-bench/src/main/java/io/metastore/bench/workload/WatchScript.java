@@ -1,6 +1,8 @@
 package io.metastore.bench.workload;
 
+import com.google.common.primitives.Longs;
 import io.metastore.bench.client.Client;
+import io.metastore.bench.client.Client.Entry;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -9,7 +11,7 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** W4: puts to watched keys in turn. Every event must arrive once and in order. A value holds the time of its put. */
+/** W4: puts to watched keys in turn. Every event must arrive once and in order. A value holds the time of its put and the number of its key. */
 final class WatchScript implements Script {
     private final Plan.Data data;
     private final String prefix;
@@ -27,7 +29,7 @@ final class WatchScript implements Script {
         this.prefix = prefix;
         this.padded = padded;
         for (int watcher = 0; watcher < data.watchers(); watcher++) {
-            client.watch(data.sharedPrefix() ? prefix : directory(watcher), new Watcher());
+            client.watch(data.sharedPrefix() ? prefix : directory(watcher), new Watcher(watcher));
         }
     }
 
@@ -35,10 +37,14 @@ final class WatchScript implements Script {
         return prefix + "watcher-" + watcher + "/";
     }
 
+    private Entry entry(long putNanos, long watcher) {
+        return new Entry(directory(watcher) + "key", padded.apply(putNanos + " " + watcher + " "));
+    }
+
     @Override
     public String operate(Client client, int worker, long number) {
-        var _ = client.put(
-                directory((worker + number) % data.watchers()) + "key", padded.apply(System.nanoTime() + " "));
+        Entry entry = entry(System.nanoTime(), (worker + number) % data.watchers());
+        var _ = client.put(entry.key(), entry.value());
         expected.addAndGet(data.sharedPrefix() ? data.watchers() : 1);
         return "put";
     }
@@ -68,17 +74,33 @@ final class WatchScript implements Script {
     }
 
     private final class Watcher implements Client.Listener {
+        private final int number;
         private long lastRevision;
 
+        Watcher(int number) {
+            this.number = number;
+        }
+
         @Override
-        public void onPut(long revision, String value) {
+        public void onPut(long revision, Entry event) {
             if (revision <= lastRevision) {
                 onFailure(new IllegalStateException("the event of revision " + revision + " followed " + lastRevision));
             }
             lastRevision = revision;
             long now = System.nanoTime();
             lastEventNanos = now;
-            putToEvent.recordValue(now - Long.parseLong(value, 0, value.indexOf(' '), 10));
+            String[] fields = event.value().split(" ", 3);
+            Long putNanos = Longs.tryParse(fields[0]);
+            Long watcher = fields.length < 3 ? null : Longs.tryParse(fields[1]);
+            if (putNanos == null
+                    || watcher == null
+                    || now - putNanos < 0
+                    || !event.equals(entry(putNanos, data.sharedPrefix() ? watcher : number))) {
+                onFailure(new IllegalStateException(
+                        "watcher " + number + " received what no worker has put for it, at " + event.key()));
+                return;
+            }
+            putToEvent.recordValue(now - putNanos);
             received.incrementAndGet();
         }
 

@@ -40,12 +40,12 @@ final class Workers implements AutoCloseable {
     private void work(Client client, int worker) {
         long lastSuccess = startNanos;
         for (long number = 0; !stopped && (pace.operations() == 0 || number < pace.operations()); number++) {
-            // At a fixed rate, latency counts from the schedule, so that a stall shows in every operation that it
-            // delays.
+            // At a fixed rate, the schedule selects the operations and starts their latency. A stall then shows in
+            // every operation that it delays, even beyond the end of the run.
             long due = pace.rate() == 0
                     ? System.nanoTime()
                     : startNanos + (long) ((number * pace.workers() + worker) * 1e9 / pace.rate());
-            if (pace.seconds() > 0 && Math.max(due, System.nanoTime()) - startNanos >= pace.seconds() * 1e9) {
+            if (pace.seconds() > 0 && due - startNanos >= pace.seconds() * 1e9) {
                 return;
             }
             for (long wait = due - System.nanoTime(); wait > 0 && !stopped; wait = due - System.nanoTime()) {

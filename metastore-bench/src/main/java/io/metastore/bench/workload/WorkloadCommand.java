@@ -3,8 +3,10 @@ package io.metastore.bench.workload;
 import io.metastore.bench.client.Client;
 import io.metastore.bench.client.Connection;
 import io.metastore.bench.figures.Figures;
+import io.metastore.bench.figures.Machine;
 import io.metastore.bench.server.Cluster;
 import io.metastore.bench.server.Clusters;
+import io.metastore.bench.server.Program;
 import io.metastore.bench.server.ServerOptions;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -12,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -90,7 +93,10 @@ public final class WorkloadCommand implements Callable<Integer> {
         checkOptions(connection != null);
         if (json != null) {
             // An unwritable file must fail the command before it measures.
-            Files.newOutputStream(json, StandardOpenOption.CREATE, StandardOpenOption.APPEND)
+            Files.newOutputStream(
+                            json,
+                            StandardOpenOption.CREATE,
+                            Files.exists(json) ? StandardOpenOption.APPEND : StandardOpenOption.DELETE_ON_CLOSE)
                     .close();
         }
         if (connection == null) {
@@ -109,6 +115,7 @@ public final class WorkloadCommand implements Callable<Integer> {
         Figures figures = new Figures();
         Comparison comparison = new Comparison(clusters, compacts, figures, console.getErr()::println);
         List<Plan> plans = workloads.stream().map(this::plan).toList();
+        describe(clusters, plans, warmUp, figures.conditions());
         try {
             comparison.warmUp(plans, warmUp);
             comparison.measure(plans, rounds);
@@ -121,6 +128,23 @@ public final class WorkloadCommand implements Callable<Integer> {
             }
         }
         return figures.failures().isEmpty() ? 0 : 1;
+    }
+
+    private void describe(List<Cluster> clusters, List<Plan> plans, double warmUp, Map<String, String> facts)
+            throws IOException, InterruptedException {
+        Machine.describe(facts);
+        if (clusters.getFirst().isOurs()) {
+            for (Program program : servers.programs()) {
+                facts.put(program.name(), program.version());
+            }
+            facts.put("flags", String.join(" ", servers.programs().getFirst().arguments()));
+        } else {
+            facts.put(clusters.getFirst().name(), clusters.getFirst().version());
+            facts.put("endpoints", clusters.getFirst().connection().members().toString());
+        }
+        facts.put("rounds", Integer.toString(rounds));
+        facts.put("warmup-seconds", Double.toString(warmUp));
+        plans.forEach(plan -> facts.put(plan.name(), plan.client() + " " + plan.pace() + " " + plan.data()));
     }
 
     private void report(Figures figures, PrintWriter out) throws IOException {
@@ -141,7 +165,11 @@ public final class WorkloadCommand implements Callable<Integer> {
                 Objects.requireNonNullElse(seconds, hasLimit ? 0 : usual.seconds()),
                 rate);
         return new Plan(
-                workload.name(), workload, client, pace, new Plan.Data(parent, valueBytes, watchers, sharedPrefix));
+                workload.name(),
+                workload,
+                client,
+                pace,
+                new Plan.Data(parent.endsWith("/") ? parent : parent + "/", valueBytes, watchers, sharedPrefix));
     }
 
     private void checkOptions(boolean hasEndpoint) {

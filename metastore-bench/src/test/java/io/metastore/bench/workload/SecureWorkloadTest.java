@@ -39,11 +39,12 @@ class SecureWorkloadTest {
                     + directory.resolve("fixtures/client/cert.pem");
 
             for (String client : List.of("grpc", "jetcd")) {
-                CommandRun run = run(command + " --user=load:pass:word --key-prefix=/load/ --client=" + client);
+                CommandRun run = run(command + " --user=load:pass:word --key-prefix=/load --client=" + client);
                 assertThat(run.out()).as(run.err()).contains("| events | 10 |", "| log-fsyncs-per-op |");
                 assertThat(run.exitCode()).isZero();
             }
-            assertThat(run(command + " --user=load:pass:word").err()).contains("permission denied");
+            assertThat(run(command + " --user=load:pass:word").err())
+                    .contains("permission denied", "/metastore-bench/", "--key-prefix");
             CommandRun compacting = run(command + " --user=load:pass:word --key-prefix=/load/ --compact");
             assertThat(compacting.out()).contains("| events | 10 |", "cannot compact: PERMISSION_DENIED");
             assertThat(compacting.exitCode()).isEqualTo(1);

@@ -11,6 +11,7 @@ import io.metastore.bench.figures.Figures;
 import io.metastore.server.MetaStoreServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterAll;
@@ -41,7 +42,7 @@ class WorkloadCommandTest {
     }
 
     private static CommandRun workload(String arguments) {
-        String endpoint = " --endpoint=" + member.clientEndpoints().getFirst();
+        String endpoint = " --endpoints=" + member.clientEndpoints().getFirst();
         return CommandRun.of(List.of(("workload " + arguments + endpoint).split(" ")));
     }
 
@@ -80,6 +81,11 @@ class WorkloadCommandTest {
         // Each round also puts a key to connect, and deletes its prefix.
         assertThat(benchKeys().getHeader().getRevision() - before).isEqualTo(2 * 52);
         assertThat(Figures.read(json).of("server", "W5").get("operations")).containsExactly(50.0, 50.0);
+        assertThat(Figures.read(json).conditions())
+                .containsKeys("date", "cpu", "java")
+                .containsEntry("rounds", "2");
+        assertThat(Figures.read(json).conditions().get("server")).contains("etcdserver");
+        assertThat(Figures.read(json).conditions().get("W5")).contains("workers=2, operations=25");
     }
 
     @Test
@@ -120,6 +126,20 @@ class WorkloadCommandTest {
     }
 
     @Test
+    void interruptsDuringTheDeletionLeaveNoKey() throws Exception {
+        Thread thread = Thread.ofPlatform().start(() -> workload("W2 --workers=10 --seconds=600"));
+        while (benchKeys().getCount() < 100) {
+            Thread.sleep(50);
+        }
+
+        do {
+            thread.interrupt();
+        } while (!thread.join(Duration.ofMillis(1)));
+
+        assertThat(benchKeys().getCount()).isZero();
+    }
+
+    @Test
     void rejectedWritesFailTheCommand() {
         CommandRun run = workload("W2 --workers=1 --ops=2 --value-bytes=1600000");
 
@@ -147,10 +167,15 @@ class WorkloadCommandTest {
     }
 
     @Test
-    void unreachableServerFailsWithTheCause() throws Exception {
-        CommandRun run = CommandRun.of(List.of("workload", "W1", "--endpoint=" + CommandRun.deadEndpoint()));
+    void unreachableServerFailsWithTheCauseAndLeavesNoFile(@TempDir Path directory) throws Exception {
+        CommandRun run = CommandRun.of(List.of(
+                "workload", "W1", "--endpoint=" + CommandRun.deadEndpoint(), "--json=" + directory.resolve("json")));
 
-        assertThat(run.err()).contains("UNAVAILABLE", "Connection refused");
+        assertThat(run.err())
+                .hasLineCount(1)
+                .contains("Connection refused", "check --endpoint")
+                .doesNotContain("io.");
+        assertThat(directory).isEmptyDirectory();
         assertThat(run.exitCode()).isEqualTo(1);
     }
 

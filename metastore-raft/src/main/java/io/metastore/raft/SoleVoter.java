@@ -61,7 +61,9 @@ public final class SoleVoter {
             throw emptyLogError(config);
         }
         try (SegmentedLog log = openLog(config)) {
-            checks.run(log);
+            checks.runWithoutVote(log);
+            // The vote is older than the log if the data volume was put back beside an intact log.
+            long term = Math.max(vote.term(), checks.lastTerm(log)) + 1;
             if (checks.isOutdated(log)) {
                 log.reset(checks.snapshotIndex()
                         // Reset the log now. Otherwise the next start would discard it with the entries appended below.
@@ -75,7 +77,6 @@ public final class SoleVoter {
             if (last == 0) {
                 throw emptyLogError(config);
             }
-            long term = vote.term() + 1;
             // Write the vote first: a vote older than the log is treated as corruption.
             new Vote(term, PeerId.emptyPeer().toString()).write(Directories.meta(config.dir()), config.fsync());
             LogEntry soleVoterEntry = new LogEntry(EntryType.ENTRY_TYPE_CONFIGURATION);

@@ -160,7 +160,7 @@ class RaftStartTest {
         runOnce(10, false);
         Files.delete(meta);
         Files.copy(old, meta);
-        assertRefused(machine, "raft meta data", "is of term 1");
+        assertRefused(machine, "raft meta data", "is of term 1", "Replace this member", "--force-new-cluster");
     }
 
     @Test

@@ -90,6 +90,29 @@ class SoleVoterTest {
         }
     }
 
+    /** The data volume was put back from a snapshot, and the log is on another volume. */
+    @Test
+    void forceTakesTheTermOfALogThatIsNewerThanTheVote() throws Exception {
+        try (LocalGroup group = new LocalGroup(directory, 1)) {
+            long sum = 0;
+            for (int start = 0; start < 3; start++) {
+                group.start(1);
+                assertThat(group.awaitLeader()).isEqualTo(1);
+                sum = group.add(1);
+                group.stop(1);
+            }
+            new Vote(1, PeerIds.of(1).toString()).write(Directories.meta(group.dirOf(1)), true);
+            group.forget(1);
+
+            force(group, 1);
+            group.start(1);
+
+            assertThat(group.awaitLeader()).isEqualTo(1);
+            assertThat(group.add(5)).isEqualTo(sum + ADDED + 5);
+            assertThat(group.fatal).isEmpty();
+        }
+    }
+
     /** The member's peers were lost while it was catching up. */
     @Test
     void forcedSoleVoterStartsFromASnapshotAheadOfItsLog() throws Exception {

@@ -67,6 +67,17 @@ public final class StartChecks {
     }
 
     public void run(SegmentedLog log) throws IOException, RaftStartException {
+        runWithoutVote(log);
+        checkVote(log.lastIndex() > 0 || snapshotIndex() > 0, lastTerm(log));
+    }
+
+    /** The term of the last entry in the log or the snapshot. */
+    public long lastTerm(SegmentedLog log) {
+        return Math.max(log.lastTerm(), snapshot == null ? 0 : snapshot.term());
+    }
+
+    /** The checks for a member that is about to be the only voter, so that its earlier votes do not matter. */
+    public void runWithoutVote(SegmentedLog log) throws IOException, RaftStartException {
         long first = log.firstIndex();
         long last = log.lastIndex();
         long snapshotIndex = snapshotIndex();
@@ -74,7 +85,8 @@ public final class StartChecks {
         if (first > snapshotIndex + 1) {
             throw new RaftStartException(String.format(
                     Locale.ROOT,
-                    "the raft log in %s begins with entry %d, but the newest snapshot ends with entry %d",
+                    "the raft log in %s begins with entry %d, but the newest snapshot ends with entry %d:"
+                            + " replace this member, or restore the cluster from a backup if no other member is left",
                     dir,
                     first,
                     snapshotIndex));
@@ -91,7 +103,6 @@ public final class StartChecks {
         if (appliedIndex > 0) {
             checkTermOfApplied(log, snapshotIndex, snapshotTerm);
         }
-        checkVote(last > 0 || snapshotIndex > 0, Math.max(log.lastTerm(), snapshotTerm));
     }
 
     private void checkTermOfApplied(SegmentedLog log, long snapshotIndex, long snapshotTerm)
@@ -123,7 +134,9 @@ public final class StartChecks {
         if (vote.term() < lastTerm) {
             throw new RaftStartException(String.format(
                     Locale.ROOT,
-                    "raft meta data in %s is of term %d, but the log is of term %d",
+                    "raft meta data in %s is of term %d, but the log is of term %d, so the data directory is older than"
+                            + " the log and this member may have lost a vote. Replace this member. If no other member is"
+                            + " left, start it with --force-new-cluster",
                     Directories.meta(dir),
                     vote.term(),
                     lastTerm));

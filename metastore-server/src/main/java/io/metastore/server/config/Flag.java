@@ -50,7 +50,7 @@ public enum Flag {
             TEXT,
             "wal-dir",
             "",
-            "Parent directory of the Raft log, for a dedicated disk. Fixed at the first start."),
+            "Parent directory of the Raft log, for a dedicated disk. Pass it at every start."),
     SNAPSHOT_COUNT(
             MEMBER,
             UINT,

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.ManagedChannel;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.server.internal.net.tls.TestCa;
 import io.metastore.server.process.Binaries;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.FileTrees;
@@ -98,6 +99,36 @@ class UpgradeIT {
     }
 
     @Test
+    void restoredClusterWithSeparateLogsUpgradesAndRollsBackWithoutAFailedCall() throws Exception {
+        TestCa ca = new TestCa(directory, "cluster");
+        TestCa.Issued issued = ca.issue("member");
+        String walDir = "--wal-dir=" + directory.resolve("wal");
+        Path snapshot = directory.resolve("snapshot.db");
+        try (ProcessCluster source = new ProcessCluster(earlier, directory.resolve("source"), 1).start()) {
+            etcdctl(source.member(0), "put", "saved", "value");
+            etcdctl(source.member(0), "snapshot", "save", snapshot.toString());
+        }
+        try (ProcessCluster cluster = ProcessCluster.of(
+                earlier.withFlags(walDir),
+                directory,
+                3,
+                member -> member.withMutualTls(ca.certificate(), issued.certificate(), issued.key()))) {
+            restore(cluster, snapshot, walDir);
+            cluster.start().members().forEach(UpgradeIT::awaitLinearizableRead);
+            Program rolledBack = cluster.member(0).program();
+            List<String> command = new ArrayList<>(rolledBack.command());
+            command.set(0, current.command().getFirst());
+            Program upgraded = new Program(current.name(), command, current.environment());
+
+            try (SteadyWriter writer = new SteadyWriter(cluster.members())) {
+                cluster.members().forEach(member -> writer.restart(member, upgraded));
+                cluster.members().forEach(member -> writer.restart(member, rolledBack));
+                writer.assertNoWriteFailedOrIsMissing();
+            }
+        }
+    }
+
+    @Test
     void standbyKeepsFollowing() throws Exception {
         try (ProcessCluster source = new ProcessCluster(current, directory.resolve("source"), 1).start();
                 ClusterLoad load = new ClusterLoad(source, seed, false, pace)) {
@@ -157,23 +188,28 @@ class UpgradeIT {
         return ReleaseChanges.run(line.toArray(String[]::new));
     }
 
-    /** Each member restores a snapshot with the tool of its own release. */
     private void restore(ProcessCluster cluster) throws Exception {
         restored = true;
         Path snapshot = directory.resolve("snapshot.db");
         etcdctl(cluster.member(0), "snapshot", "save", snapshot.toString());
         cluster.members().forEach(ProcessMember::kill);
+        cluster.members().forEach(member -> FileTrees.delete(member.dataDir()));
+        restore(cluster, snapshot, "--wal-dir=");
+    }
+
+    /** Each member restores the snapshot with the tool of its own release. */
+    private static void restore(ProcessCluster cluster, Path snapshot, String walDir) throws Exception {
         String peers = cluster.members().stream()
                 .map(member -> member.memberName() + "=" + member.peerUrl())
                 .collect(Collectors.joining(","));
         for (ProcessMember member : cluster.members()) {
-            FileTrees.delete(member.dataDir());
             ReleaseChanges.run(
                     toolOf(member.program()),
                     "snapshot",
                     "restore",
                     snapshot.toString(),
                     "--data-dir=" + member.dataDir(),
+                    walDir,
                     "--name=" + member.memberName(),
                     "--initial-cluster=" + peers,
                     "--initial-advertise-peer-urls=" + member.peerUrl());

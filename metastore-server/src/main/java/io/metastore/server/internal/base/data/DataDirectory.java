@@ -28,7 +28,7 @@ public final class DataDirectory implements AutoCloseable {
     /**
      * Creates the directory if needed, restricts it to its owner if permitted, and locks it.
      * @throws StartException if another process holds it, it belongs to etcd, a restore into it is
-     * incomplete, it is not writable, or it links to the Raft log of another directory
+     * incomplete, or it is not writable
      */
     public static DataDirectory open(Path directory) throws StartException {
         DirectoryChecks.requireDecoded(directory);
@@ -45,11 +45,10 @@ public final class DataDirectory implements AutoCloseable {
             DataFiles.restrictToOwner(member);
             DirectoryLock lock = lock(member, directory);
             try {
-                new LogLocation(member).requireOwn();
                 if (initialized) {
                     EtcdGuard.install(member, false); // earlier versions wrote none
                 }
-            } catch (IOException | StartException failure) {
+            } catch (IOException failure) {
                 lock.close();
                 throw failure;
             }
@@ -163,7 +162,7 @@ public final class DataDirectory implements AutoCloseable {
     /** Like {@link #setAside}, for a removed member. It deletes the files of the one before, so that repeated replacements do not fill the disk. */
     public Path setAsideAsRemoved() throws IOException {
         Path aside = member.resolveSibling("member.removed");
-        new LogLocation(aside).deleteSetAsideLog();
+        logLocation.deleteSetAsideLog(aside);
         FileTrees.delete(aside);
         return moveTo(aside);
     }

@@ -1,39 +1,29 @@
 package io.metastore.server.internal.base.data;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.metastore.raft.DirectoryLock;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.files.FileTrees;
-import io.metastore.storage.internal.AtomicFile;
 import io.metastore.storage.internal.Fsync;
 import java.io.IOException;
-import java.nio.charset.CharacterCodingException;
 import java.nio.file.Files;
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.util.List;
+import java.nio.file.StandardCopyOption;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
-/** Places a member's Raft log under {@code --wal-dir}, links it from the data directory, and locks it there. */
+/**
+ * Finds a member's Raft log under {@code --wal-dir}, locks it, and links it from the data directory.
+ *
+ * <p>The flag says where the log is, at every start. The link of a copied data directory still leads to the original's
+ * log, so only its last name counts. That name is the member's ID at its first start, unless the log was set aside.
+ */
 public final class LogLocation {
-    private static final Logger LOG = LoggerFactory.getLogger(LogLocation.class);
-
-    /** The file in a linked log that has its {@link Owner}, one path per line. */
-    private static final String OWNER = "owner";
-
-    /** The member directory that last used a log, and where that log was. */
-    private record Owner(Path member, Path log) {}
-
     private final Path member;
     private final Path raft;
     private final Path log;
 
-    /** Held only if the Raft log is in a separate WAL directory. */
+    /** Held once the link leads to the log that {@code --wal-dir} names. */
     private volatile @Nullable DirectoryLock lock;
 
     LogLocation(Path member) {
@@ -50,118 +40,71 @@ public final class LogLocation {
         return log;
     }
 
+    /** The directory under {@code walDir} that corresponds to a link to a log. It may not exist. */
+    public static Path under(Path walDir, Path link) throws IOException {
+        return walDir.toAbsolutePath()
+                .normalize()
+                .resolve(Files.readSymbolicLink(link).getFileName());
+    }
+
     /**
-     * On the first start, places the Raft log in a per-member subdirectory of {@code walDir} and
-     * symlinks it from the data directory.
-     * @param walDir the parent of members' log directories; empty to leave the log where it is
-     * @throws StartException if the log is already elsewhere, is in use, or its disk is missing
+     * If the member has a separate log and {@code walDir} has it, locks that log and points the link at it. A missing log
+     * is no error yet, because the member may be about to be replaced.
+     *
+     * @throws StartException if {@code walDir} is empty although the member has a separate log, or that log is in use
+     */
+    public void attach(Optional<Path> walDir) throws IOException, StartException {
+        if (lock != null || !Files.isSymbolicLink(log)) {
+            return;
+        }
+        if (!isSeparate(walDir)) {
+            throw new StartException(String.format(
+                    "this member has a separate raft log, so it needs --wal-dir. That log was last in %s. If this data"
+                            + " directory is a copy, copy the log too, and pass the parent directory of that copy",
+                    raft.resolve(Files.readSymbolicLink(log)).normalize()));
+        }
+        Path logDir = under(walDir.orElseThrow(), log);
+        if (Files.isDirectory(logDir)) {
+            lockAndLink(logDir);
+        }
+    }
+
+    /**
+     * Like {@link #attach}, but requires the log. On the first start, creates its directory.
+     *
+     * @param walDir the parent of members' log directories; empty for a log in the data directory
      */
     public void keepIn(Optional<Path> walDir, long memberId) throws StartException {
         try {
-            if (Files.isSymbolicLink(log) && !Files.isDirectory(log)) {
-                throw new StartException("the raft log is not there: %s links to %s, which is missing"
-                        .formatted(log, Files.readSymbolicLink(log)));
-            }
-            if (walDir.isPresent() && !isInside(walDir.get())) {
-                Path logDir = walDir.get().toAbsolutePath().normalize().resolve(Long.toHexString(memberId));
-                if (!Files.exists(log)) {
-                    linkLogTo(logDir);
-                } else if (!isLogIn(logDir)
-                        && !isLogIn(logDir.resolveSibling(log.toRealPath().getFileName()))) {
-                    // The second name is that of the member's former ID, if it was forced after its removal.
-                    throw new StartException("--wal-dir cannot be changed: the raft log of this member is in %s"
-                                    .formatted(log.toRealPath())
-                            + "; to move it, move that directory to %s, which must not exist yet,".formatted(logDir)
-                            + " and put a link to it at %s".formatted(log));
-                }
+            attach(walDir);
+            if (lock != null || !isSeparate(walDir)) {
+                return;
             }
             if (Files.isSymbolicLink(log)) {
-                lockLog();
-                assignTo(member.toRealPath());
+                throw new StartException(String.format(
+                        "the raft log is not there: --wal-dir names %s, which is missing. The log was last in %s",
+                        under(walDir.orElseThrow(), log),
+                        raft.resolve(Files.readSymbolicLink(log)).normalize()));
             }
-        } catch (IOException failure) {
-            throw unusable(failure);
-        }
-    }
-
-    /**
-     * Refuses a copy of a data directory that still links to the original's log. A directory that was moved passes, because
-     * nothing at its former path links to the log.
-     */
-    void requireOwn() throws IOException, StartException {
-        Owner owner = owner().orElse(null);
-        if (owner != null && isLogIn(new LogLocation(owner.member).log) && !isThisMember(owner)) {
-            throw linkedCopy(owner, "If this directory replaces the original, rename the original");
-        }
-    }
-
-    /**
-     * Refuses a force on another directory's log, even if that directory is gone. A copy looks like a moved directory once its
-     * original is moved aside, and a force is how a copy is tested.
-     */
-    public void requireOwnToForce() throws StartException {
-        try {
-            Owner owner = owner().orElse(null);
-            if (owner != null && isLogIn(owner.log) && !isThisMember(owner)) {
-                throw linkedCopy(owner, "If this directory is the original, delete " + owner.log.resolve(OWNER));
+            Path logDir = walDir.orElseThrow().toAbsolutePath().normalize().resolve(Long.toHexString(memberId));
+            if (Files.exists(log)) {
+                throw new StartException(String.format(
+                        "the raft log is in the data directory: omit --wal-dir, or move %s to %s, which must not exist yet",
+                        log, logDir));
             }
+            create(logDir);
+            lockAndLink(logDir);
         } catch (IOException failure) {
-            throw unusable(failure);
+            throw new StartException("cannot use the raft log directory: " + DataFiles.reasonOf(failure), failure);
         }
-    }
-
-    /** A link at the owner's path may lead here. */
-    private boolean isThisMember(Owner owner) throws IOException {
-        return Files.exists(owner.member) && Files.isSameFile(owner.member, member);
-    }
-
-    private StartException linkedCopy(Owner owner, String otherwise) throws IOException {
-        return new StartException(String.format(
-                "the raft log in %s belongs to the data directory %s, of which this one is a copy. Copy the log too, and"
-                        + " point the link %s at that copy. %s",
-                log.toRealPath(), owner.member.getParent(), log, otherwise));
-    }
-
-    private static StartException unusable(IOException failure) {
-        return new StartException("cannot use the raft log directory: " + DataFiles.reasonOf(failure), failure);
-    }
-
-    private Optional<Owner> owner() throws IOException {
-        if (!Files.isSymbolicLink(log) || !Files.isRegularFile(log.resolve(OWNER))) {
-            return Optional.empty();
-        }
-        try {
-            List<String> paths = Files.readAllLines(log.resolve(OWNER));
-            return paths.size() == 2
-                    ? Optional.of(new Owner(Path.of(paths.getFirst()), Path.of(paths.getLast())))
-                    : Optional.empty();
-        } catch (InvalidPathException | CharacterCodingException corrupt) {
-            return Optional.empty(); // the next start replaces the file
-        }
-    }
-
-    /** Records the member directory to which a linked log belongs. A full disk does not prevent a start. */
-    public void assignTo(Path memberDirectory) {
-        try {
-            Owner owner = new Owner(memberDirectory, log.toRealPath());
-            if (!owner().equals(Optional.of(owner))) {
-                AtomicFile.replace(log.resolve(OWNER), (owner.member + "\n" + owner.log + "\n").getBytes(UTF_8));
-            }
-        } catch (IOException failure) {
-            LOG.warn("cannot record the owner of the raft log dir={} error={}", log, DataFiles.reasonOf(failure));
-        }
-    }
-
-    private boolean isLogIn(Path directory) throws IOException {
-        return Files.isDirectory(directory) && Files.isSameFile(log, directory);
     }
 
     /** member/wal is etcd's default, so a WAL directory inside the member directory selects the default location. */
-    private boolean isInside(Path walDir) {
-        return DataFiles.isWithin(walDir, member);
+    private boolean isSeparate(Optional<Path> walDir) {
+        return walDir.isPresent() && !DataFiles.isWithin(walDir.get(), member);
     }
 
-    private void linkLogTo(Path logDir) throws IOException, StartException {
+    private void create(Path logDir) throws IOException, StartException {
         DirectoryChecks.requireDecoded(logDir);
         if (!Files.exists(raft) && isInUse(logDir)) {
             throw new StartException(
@@ -172,11 +115,6 @@ public final class LogLocation {
         DataFiles.restrictToOwner(logDir);
         DataFiles.createDurably(raft);
         DataFiles.restrictToOwner(raft);
-        // A relative link to a log inside the data directory survives moving or remounting that directory.
-        Path target = logDir.toRealPath();
-        boolean insideDataDir = target.startsWith(raft.resolve("../..").toRealPath());
-        Files.createSymbolicLink(log, insideDataDir ? raft.toRealPath().relativize(target) : logDir);
-        Fsync.force(raft);
     }
 
     private static boolean isInUse(Path logDir) throws IOException {
@@ -188,39 +126,52 @@ public final class LogLocation {
         }
     }
 
-    /** Locks the log itself, because a copy of this data directory links to the same log. */
-    private void lockLog() throws IOException, StartException {
-        DirectoryLock held = DirectoryLock.tryAcquire(log);
-        if (held == null) {
-            throw new StartException("the raft log in %s is in use by another process".formatted(log.toRealPath()));
+    private void lockAndLink(Path logDir) throws IOException, StartException {
+        lock = DirectoryLock.tryAcquire(logDir);
+        if (lock == null) {
+            throw new StartException("the raft log in %s is in use by another process".formatted(logDir));
         }
-        lock = held;
+        // After a rollback, release e43afdd2 would refuse any data directory but the one that it has recorded here.
+        Files.deleteIfExists(logDir.resolve("owner"));
+        // With a relative link, metastore inspect finds a log that was moved or copied with its data directory.
+        Path real = logDir.resolveSibling(".").toRealPath().resolve(logDir.getFileName());
+        boolean insideDataDir = real.startsWith(raft.resolve("../..").toRealPath());
+        link(log, insideDataDir ? raft.toRealPath().relativize(real) : logDir);
+    }
+
+    private static void link(Path link, Path target) throws IOException {
+        if (Files.isSymbolicLink(link) && Files.readSymbolicLink(link).equals(target)) {
+            return;
+        }
+        Path next = link.resolveSibling("log.tmp");
+        Files.deleteIfExists(next);
+        Files.move(Files.createSymbolicLink(next, target), link, StandardCopyOption.ATOMIC_MOVE);
+        Fsync.force(link.resolveSibling("."));
     }
 
     /**
-     * Renames a linked log, because the next member may have the same ID, and so the same directory under --wal-dir.
+     * Renames a separate log, because the next member may have the same ID, and so the same directory under --wal-dir.
      *
      * @param aside the new name of the member's directory
      */
     void setAside(Path aside) throws IOException {
-        Path link = aside.resolve(member.relativize(log));
-        if (Files.isSymbolicLink(link) && Files.isDirectory(link)) {
+        if (lock != null) {
+            Path link = aside.resolve("raft/log");
             Path linked = link.toRealPath();
             Path renamed = Files.move(linked, DataFiles.unusedSibling(linked));
             Fsync.force(renamed.resolve(".."));
-            Files.delete(link);
-            Files.createSymbolicLink(link, renamed);
-            Fsync.force(aside.resolve("raft"));
-            new LogLocation(aside).assignTo(aside.toRealPath());
+            link(link, renamed);
         }
     }
 
-    /** Deletes a linked log that {@link #setAside} has renamed. A log under any other name may be in use. */
-    void deleteSetAsideLog() throws IOException {
-        if (Files.isSymbolicLink(log)
-                && Files.isDirectory(log)
-                && log.toRealPath().toString().matches(".*\\.old-[0-9]+")) {
-            FileTrees.delete(log.toRealPath());
+    /** Deletes a log beside this member's that {@link #setAside} has renamed. A log under any other name may be in use. */
+    void deleteSetAsideLog(Path aside) throws IOException {
+        Path link = aside.resolve("raft/log");
+        if (lock != null && Files.isSymbolicLink(link)) {
+            Path renamed = under(log.resolve("..").toRealPath(), link);
+            if (renamed.toString().matches(".*\\.old-[0-9]+")) {
+                FileTrees.delete(renamed);
+            }
         }
     }
 

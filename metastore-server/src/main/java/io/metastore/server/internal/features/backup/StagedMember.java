@@ -5,6 +5,7 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.DataFiles;
 import io.metastore.server.internal.base.data.Identity;
+import io.metastore.server.internal.base.data.LogLocation;
 import io.metastore.server.internal.base.files.FileTrees;
 import io.metastore.server.internal.base.memory.HeapSpaceGuard;
 import io.metastore.server.internal.replication.Applier;
@@ -13,12 +14,10 @@ import io.metastore.storage.cluster.Member;
 import io.metastore.storage.engine.KvEngine;
 import io.metastore.storage.engine.MemoryEngine;
 import io.metastore.storage.engine.RocksEngine;
-import io.metastore.storage.internal.Fsync;
 import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -35,12 +34,10 @@ public final class StagedMember {
     private static final long PORTABLE_BYTES = 128L << 20;
 
     private final Path staging;
-    private final Path dataDir;
     private final Optional<Path> walDir;
 
     public StagedMember(Path staging, Path dataDir, Optional<Path> walDir) {
         this.staging = staging;
-        this.dataDir = dataDir;
         // A WAL directory inside the member directory means the default location.
         this.walDir = walDir.filter(dir -> !DataFiles.isWithin(dir, dataDir.resolve("member")));
     }
@@ -86,34 +83,15 @@ public final class StagedMember {
             }
             origin.toMarker(bumpRevision).write(Origin.fileIn(staging.resolve("member")));
             identity.write(data, Identity.NEVER_STARTED);
-            if (walDir.isPresent()) {
-                data.logLocation().assignTo(dataDir.toRealPath().resolve("member"));
-                relinkLog(data);
-            }
         }
     }
 
-    /** Links a log inside the data directory relative to the link's final location, so that the directory can move. */
-    private void relinkLog(DataDirectory data) throws IOException {
-        Path log = data.log().toRealPath();
-        if (log.startsWith(dataDir.toRealPath())) {
-            Path link = Files.createSymbolicLink(
-                    data.raft().resolve("log.tmp"), finalRaftDir().relativize(log));
-            Files.move(link, data.log(), StandardCopyOption.ATOMIC_MOVE);
-            Fsync.force(data.raft());
-        }
-    }
-
-    private Path finalRaftDir() throws IOException {
-        return dataDir.toRealPath().resolve("member/raft");
-    }
-
-    /** Deletes the files of a failed or interrupted attempt, including its log in the WAL directory. */
+    /** Deletes the files of a failed or interrupted attempt, including its log if that is in the WAL directory. */
     public void discard() throws IOException {
         Path link = staging.resolve("member/raft/log");
-        if (Files.isSymbolicLink(link)) {
-            Path log = finalRaftDir().resolve(Files.readSymbolicLink(link)).normalize();
-            if (Files.isDirectory(log)) {
+        if (walDir.isPresent() && Files.isSymbolicLink(link) && Files.isDirectory(link)) {
+            Path log = LogLocation.under(walDir.get(), link);
+            if (Files.isDirectory(log) && Files.isSameFile(log, link)) {
                 FileTrees.delete(log);
             }
         }

@@ -94,9 +94,7 @@ public final class BootstrapDriver implements AutoCloseable {
     public static BootstrapDriver open(ServerConfig config, Runnable onRemoved) throws StartException, IOException {
         DataDirectory data = DataDirectory.open(config.dataDir());
         try {
-            if (config.membership().forceNewCluster()) {
-                data.logLocation().requireOwnToForce();
-            }
+            data.logLocation().attach(config.walDir());
             BootstrapDriver driver = new BootstrapDriver(config, data);
             if (driver.first instanceof Exit exit) {
                 if (exit.mark() == StopMark.REMOVED) {

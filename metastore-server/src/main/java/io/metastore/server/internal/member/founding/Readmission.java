@@ -60,6 +60,7 @@ public final class Readmission {
                     .noneMatch(cluster -> awaitsSuccessor(cluster, identity, config.advertisePeerUrls()))) {
                 return false;
             }
+            data.logLocation().attach(config.walDir());
             LOG.warn(
                     "this member was permanently removed, and its URL added again; set aside its files, and joining as a new member dir={}",
                     data.setAsideAsRemoved());

@@ -101,7 +101,7 @@ record Locked(
         }
     }
 
-    /** Null if the log can still change: a linked log is not locked yet. */
+    /** Null if the log can still change: a linked log may not be locked yet. */
     private static @Nullable LogScan scanLog(StartContext context, DataDirectory data) {
         if (Files.isSymbolicLink(data.raft()) || !Files.isDirectory(data.log(), LinkOption.NOFOLLOW_LINKS)) {
             return null;

@@ -27,8 +27,7 @@ final class InspectCommand {
         return command(
                         "Prints the cluster, history, term, last index, revision and marks of a stopped member. Changes no file.")
                 .addOption(required(option("--data-dir", String.class, "<dir>", "The member's data directory.")))
-                .addOption(option(
-                        "--wal-dir", String.class, "<dir>", "Its WAL directory, if that has moved since it ran."))
+                .addOption(option("--wal-dir", String.class, "<dir>", "Its WAL directory, if it was moved or copied."))
                 .addOption(writeOut("simple", "json"));
     }
 

@@ -5,6 +5,7 @@ import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.DataFiles;
 import io.metastore.server.internal.base.data.Identity;
+import io.metastore.server.internal.base.data.LogLocation;
 import io.metastore.server.internal.base.data.StopMark;
 import io.metastore.server.internal.features.backup.Origin;
 import io.metastore.server.internal.member.timeline.TimelineFile;
@@ -125,11 +126,9 @@ record StoppedMember(
     private static Path logOf(Path member, Optional<Path> walDir, long id) throws IOException {
         Path log = member.resolve("raft/log");
         if (walDir.isPresent() && !DataFiles.isWithin(walDir.get(), member)) {
-            Path named = walDir.get().resolve(Long.toHexString(id));
-            // A member that was forced after its removal keeps the log under its former ID.
-            return Files.notExists(named) && Files.isSymbolicLink(log)
-                    ? named.resolveSibling(Files.readSymbolicLink(log).getFileName())
-                    : named;
+            return Files.isSymbolicLink(log)
+                    ? LogLocation.under(walDir.get(), log)
+                    : walDir.get().resolve(Long.toHexString(id));
         }
         if (Files.isSymbolicLink(log) && Files.notExists(log)) {
             throw new IOException("the raft log is not there: %s links to %s; mount that disk, or pass --wal-dir"

@@ -208,87 +208,78 @@ class DataDirectoryTest {
         assertThat(elsewhere.resolve("member")).isDirectory();
     }
 
-    /** Without the file of its owner, as an earlier release has left it, only the lock protects a log. */
     @Test
     void aCopyIsRefusedWhileItsLogIsInUse() throws Exception {
+        Optional<Path> disk = Optional.of(directory.resolve("disk"));
         try (DataDirectory original = DataDirectory.open(directory.resolve("data"))) {
-            original.logLocation().keepIn(Optional.of(directory.resolve("disk")), 7);
-            Files.delete(original.log().resolve("owner"));
+            original.logLocation().keepIn(disk, 7);
             Path copy = copyLinkedTo(original.log().toRealPath());
 
-            assertThatThrownBy(() -> openWithLog(copy, Optional.empty()))
+            assertThatThrownBy(() -> openWithLog(copy, disk))
                     .isInstanceOf(StartException.class)
                     .hasMessageContaining("is in use by another process");
         }
     }
 
-    @Test
-    void aCopyCannotUseTheLogOfAStoppedOriginalUntilItReplacesThat() throws Exception {
-        Optional<Path> disk = Optional.of(directory.resolve("disk"));
-        Path data = directory.resolve("data");
-        openWithLog(data, disk);
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCopyWithoutTheFlagIsRefused(boolean force) throws Exception {
+        openWithLog(directory.resolve("data"), Optional.of(directory.resolve("disk")));
         Path copy = copyLinkedTo(directory.resolve("disk/7"));
-
-        assertThatThrownBy(() -> DataDirectory.open(copy))
-                .isInstanceOf(StartException.class)
-                .hasMessageContaining("belongs to the data directory " + data.toRealPath());
-        openWithLog(Files.createSymbolicLink(directory.resolve("alias"), data), disk);
-
-        Path former = Files.move(data, directory.resolve("former"));
-        openWithLog(copy, disk);
-        assertThatThrownBy(() -> DataDirectory.open(former))
-                .hasMessageContaining("belongs to the data directory " + copy.toRealPath());
-    }
-
-    @Test
-    void aCopyRunsOnACopyOfTheLog() throws Exception {
-        Optional<Path> disk = Optional.of(directory.resolve("disk"));
-        openWithLog(directory.resolve("data"), disk);
-        Path log = Files.createDirectory(directory.resolve("log"));
-        Files.copy(directory.resolve("disk/7/owner"), log.resolve("owner"));
-        Path copy = copyLinkedTo(log);
-
-        new LogLocation(copy.resolve("member")).requireOwnToForce();
-        openWithLog(copy, Optional.empty());
-        openWithLog(directory.resolve("data"), disk);
-
-        assertThat(Files.readAllLines(log.resolve("owner")))
-                .containsExactly(copy.toRealPath() + "/member", log.toRealPath().toString());
-    }
-
-    @Test
-    void aCopyCannotBeForcedOnTheLogOfAnOriginalThatWasMovedAside() throws Exception {
-        Path data = directory.resolve("data");
-        openWithLog(data, Optional.of(directory.resolve("disk")));
-        Path copy = copyLinkedTo(directory.resolve("disk/7"));
-        Path aside = Files.move(data, directory.resolve("aside"));
 
         assertThatThrownBy(() -> MetaStoreServer.builder()
                         .dataDir(copy)
-                        .option(Flag.FORCE_NEW_CLUSTER, "true")
+                        .option(Flag.FORCE_NEW_CLUSTER, Boolean.toString(force))
                         .build()
                         .start())
                 .isInstanceOf(StartException.class)
-                .hasMessageContaining("belongs to the data directory " + directory.toRealPath() + "/data,");
-
-        new LogLocation(Files.move(aside, data).resolve("member")).requireOwnToForce();
+                .hasMessageContaining("needs --wal-dir");
+        assertThat(directory.resolve("disk/7").toFile().list()).containsExactly("lock");
     }
 
     @Test
-    void aMovedDirectoryCanBeForcedIfALinkLeadsToItOrItsOwnerFileIsDeleted() throws Exception {
-        Path data = directory.resolve("data");
-        openWithLog(data, Optional.of(directory.resolve("disk")));
-        Path owner = directory.resolve("disk/7/owner").toRealPath();
-        Path moved = Files.move(data, directory.resolve("moved"));
-        LogLocation location = new LogLocation(moved.resolve("member"));
+    void aCopyRunsOnTheLogThatItsFlagNamesBesideItsOriginal() throws Exception {
+        try (DataDirectory original = DataDirectory.open(directory.resolve("data"))) {
+            original.logLocation().keepIn(Optional.of(directory.resolve("disk")), 7);
+            Path copy = copyLinkedTo(directory.resolve("disk/7"));
+            Optional<Path> other = Optional.of(directory.resolve("other"));
+            assertThatThrownBy(() -> openWithLog(copy, other)).hasMessageContaining("the raft log is not there");
+            Path log = Files.createDirectories(directory.resolve("other/7"));
 
-        Files.createSymbolicLink(data, moved);
-        location.requireOwnToForce();
+            openWithLog(copy, other);
 
-        Files.delete(data);
-        assertThatThrownBy(location::requireOwnToForce).hasMessageEndingWith("is the original, delete " + owner);
-        Files.delete(owner);
-        location.requireOwnToForce();
+            assertThat(copy.resolve("member/raft/log").toRealPath()).isEqualTo(log.toRealPath());
+        }
+    }
+
+    @Test
+    void aCopyThatIsSetAsideLeavesTheOriginalsLogsAlone() throws Exception {
+        Path log = Files.createDirectories(directory.resolve("disk/7"));
+        Path formerLog = Files.createDirectories(directory.resolve("disk/6.old-1"));
+        Path copy = copyLinkedTo(log);
+        Files.createSymbolicLink(
+                Files.createDirectories(copy.resolve("member.removed/raft")).resolve("log"), formerLog);
+
+        try (DataDirectory data = DataDirectory.open(copy)) {
+            data.logLocation().attach(Optional.of(directory.resolve("other")));
+            var _ = data.setAsideAsRemoved();
+        }
+
+        assertThat(directory.resolve("disk").toFile().list()).containsExactlyInAnyOrder("7", "6.old-1");
+    }
+
+    /** Release e43afdd2 refuses a log whose file "owner" names another data directory. */
+    @Test
+    void bothDisksMayBeMountedElsewhereAndNoStaleOwnerStopsARollback() throws Exception {
+        openWithLog(directory.resolve("host/data"), Optional.of(directory.resolve("host/wal")));
+        Files.createFile(directory.resolve("host/wal/7/owner"));
+        Path moved = Files.move(directory.resolve("host"), directory.resolve("container"));
+
+        openWithLog(moved.resolve("data"), Optional.of(moved.resolve("wal")));
+
+        assertThat(Files.readSymbolicLink(moved.resolve("data/member/raft/log")))
+                .isEqualTo(moved.resolve("wal/7"));
+        assertThat(moved.resolve("wal/7/owner")).doesNotExist();
     }
 
     private Path copyLinkedTo(Path log) throws Exception {

@@ -199,12 +199,18 @@ class SnapshotCommandTest {
 
     /** For example, a container mounts the directory under another path. */
     @Test
-    void walDirInsideTheDataDirectorySurvivesAMove() throws IOException {
+    void walDirInsideTheDataDirectorySurvivesAMove() throws Exception {
         assertThat(run("restore", snapshot.toString(), "--data-dir=" + target, "--wal-dir=" + target.resolve("wal")))
                 .isZero();
 
         Path moved = Files.move(target, directory.resolve("moved"));
 
+        MetaStoreServer.builder()
+                .dataDir(moved)
+                .option(Flag.WAL_DIR, moved.resolve("wal").toString())
+                .build()
+                .start()
+                .close();
         assertThat(moved.resolve("member/raft/log").toRealPath().getParent())
                 .isEqualTo(moved.resolve("wal").toRealPath());
     }

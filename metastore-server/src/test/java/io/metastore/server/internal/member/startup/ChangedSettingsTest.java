@@ -154,16 +154,21 @@ class ChangedSettingsTest {
     }
 
     @Test
-    void walDirCanBeRemovedButNotChanged() throws Exception {
+    void walDirMustNameTheLogAtEveryStart() throws Exception {
         create(Map.of(Flag.WAL_DIR, path("wal"), Flag.STORAGE_ENGINE, "memory"));
-        assertRefused(Map.of(Flag.WAL_DIR, path("other")), "--wal-dir cannot be changed");
-        restart(engine("memory"), ChangedSettingsTest::write);
+        Map<Flag, String> other = Map.of(Flag.WAL_DIR, path("other"), Flag.STORAGE_ENGINE, "memory");
+        assertRefused(engine("memory"), "needs --wal-dir");
+        assertRefused(other, "the raft log is not there");
+
+        Files.move(Path.of(path("wal")), Path.of(path("other")));
+
+        restart(other, ChangedSettingsTest::write);
     }
 
     @Test
-    void walDirCannotBeAdded() throws Exception {
+    void walDirCannotBeAddedWithoutMovingTheLog() throws Exception {
         create(Map.of());
-        assertRefused(Map.of(Flag.WAL_DIR, path("wal")), "--wal-dir cannot be changed");
+        assertRefused(Map.of(Flag.WAL_DIR, path("wal")), "the raft log is in the data directory");
         restart(Map.of(), ChangedSettingsTest::write);
     }
 

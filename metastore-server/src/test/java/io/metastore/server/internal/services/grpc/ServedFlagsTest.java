@@ -100,18 +100,10 @@ class ServedFlagsTest {
         assertThat(disk).isNotEmptyDirectory();
 
         // With the memory engine, any data after a restart was replayed from the Raft log.
-        for (Map<Flag, String> same : List.of(walDirFlags, Map.<Flag, String>of())) {
-            try (EmbeddedMember member = start(same)) {
-                assertThat(AuthFixture.get(member.channel(), "a")).isEqualTo(1);
-            }
+        try (EmbeddedMember member = start(walDirFlags)) {
+            assertThat(AuthFixture.get(member.channel(), "a")).isEqualTo(1);
         }
 
-        Map<Flag, String> elsewhere =
-                Map.of(Flag.WAL_DIR, directory.resolve("other").toString());
-        assertThatThrownBy(() -> start(elsewhere))
-                .isInstanceOf(StartException.class)
-                .hasMessageContaining("--wal-dir cannot be changed: the raft log of this member is in ")
-                .hasMessageContaining(disk.toRealPath().toString());
         Files.move(disk, directory.resolve("unplugged"));
         assertThatThrownBy(() -> start(walDirFlags))
                 .isInstanceOf(StartException.class)

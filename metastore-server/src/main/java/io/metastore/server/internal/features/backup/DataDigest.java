@@ -18,11 +18,30 @@ public final class DataDigest implements BoltVisitor {
     private final Hasher digest = Hashing.sha256().newHasher();
     private String bucket = "";
     private long compactRevision;
+    private boolean skipsRecords;
 
     static long of(BoltFile file) throws IOException {
         DataDigest digest = new DataDigest();
         file.walk(digest);
         return digest.finish();
+    }
+
+    /**
+     * Like {@link #of}, but independent of how many compacted records the file still has.
+     *
+     * @param hashKv the HashKV of the restored state, which stands in for the file's records
+     */
+    static long ofKeptData(BoltFile file, int hashKv) throws IOException {
+        DataDigest digest = new DataDigest();
+        digest.skipsRecords = true;
+        digest.digest.putInt(hashKv);
+        file.walk(digest);
+        return digest.finish();
+    }
+
+    @Override
+    public boolean skipsBucket() {
+        return skipsRecords && bucket.equals("key");
     }
 
     @Override

@@ -12,7 +12,10 @@ import io.metastore.server.internal.base.files.FileTrees;
 import io.metastore.server.internal.replication.cluster.InitialMembers;
 import io.metastore.storage.bolt.BoltFile;
 import io.metastore.storage.cluster.Member;
+import io.metastore.storage.engine.KvEngine;
+import io.metastore.storage.engine.RocksEngine;
 import io.metastore.storage.internal.Fsync;
+import io.metastore.storage.state.StateMachine;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -118,7 +121,7 @@ record MemberRestore(Settings settings, Progress progress) {
                 try (BoltFile file = BoltFile.open(snapshot)) {
                     staged.write(heapBytes, file, initial.identity(), members, settings.bumpRevision(), progress);
                     if (members.size() > 1) {
-                        Origin.addDigest(work.resolve("member"), file);
+                        Origin.addDigests(work.resolve("member"), file, hashKvOf(work.resolve("member/state")));
                     }
                     List<Member> dropped = SnapshotMembers.read(file).droppedBy(members);
                     if (!dropped.isEmpty()) {
@@ -148,6 +151,13 @@ record MemberRestore(Settings settings, Progress progress) {
             progress.end();
         }
         LOG.info("restored snapshot path={} dataDir={}", snapshot, settings.dataDir());
+    }
+
+    private static int hashKvOf(Path database) {
+        try (KvEngine engine = RocksEngine.open(database, OfflineBudget.engine());
+                StateMachine state = StateMachine.open(engine, OfflineBudget.store())) {
+            return state.hashKv(0).hash();
+        }
     }
 
     private static boolean isFree(Path directory) throws IOException {

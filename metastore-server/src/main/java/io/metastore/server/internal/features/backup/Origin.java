@@ -2,6 +2,7 @@ package io.metastore.server.internal.features.backup;
 
 import io.metastore.server.internal.features.backup.store.Location;
 import io.metastore.server.internal.features.backup.store.Marker;
+import io.metastore.server.internal.net.peer.TimelineClaim.Digests;
 import io.metastore.storage.backup.Backup;
 import io.metastore.storage.backup.EtcdSnapshotReader;
 import io.metastore.storage.bolt.BoltFile;
@@ -31,6 +32,7 @@ public record Origin(long index, long term, long revision, long millis, long par
 
     private static final String SKIP_AFTER = "skip-after";
     private static final String DIGEST = "digest";
+    private static final String KEPT_DIGEST = "kept-digest";
 
     /** The clock of {@link Command.SkipRevisions} passed this in 2023, and no cluster writes that many revisions. */
     private static final long FROM_THE_CLOCK = 10_000_000_000_000L;
@@ -39,22 +41,24 @@ public record Origin(long index, long term, long revision, long millis, long par
         return Location.of(memberDirectory.resolve("restored-from"));
     }
 
-    /** Adds the snapshot's {@link DataDigest} to the marker of a restored member. */
-    static void addDigest(Path memberDirectory, BoltFile snapshot) throws IOException {
+    /** Adds the snapshot's {@link DataDigest}s to the marker of a restored member. */
+    static void addDigests(Path memberDirectory, BoltFile snapshot, int hashKv) throws IOException {
         Map<String, Long> fields =
                 new HashMap<>(Marker.read(fileIn(memberDirectory)).orElseThrow().fields());
         fields.put(DIGEST, DataDigest.of(snapshot));
+        fields.put(KEPT_DIGEST, DataDigest.ofKeptData(snapshot, hashKv));
         new Marker(fields).write(fileIn(memberDirectory));
     }
 
-    /** The {@link DataDigest} of the snapshot from which a member was restored together with others; 0 if unknown. */
-    public static long digestIn(Path memberDirectory) {
+    /** The digests of the snapshot from which a member was restored together with others. */
+    public static Digests digestsIn(Path memberDirectory) {
         try {
-            return Marker.read(fileIn(memberDirectory))
-                    .map(marker -> marker.fields().get(DIGEST))
-                    .orElse(0L);
+            Map<String, Long> fields =
+                    Marker.read(fileIn(memberDirectory)).map(Marker::fields).orElse(Map.of());
+            return new Digests(fields.getOrDefault(DIGEST, 0L), fields.getOrDefault(KEPT_DIGEST, 0L));
         } catch (IOException corrupt) {
-            return 0; // the file is optional once the cluster has served, and the first start reports the error
+            return Digests
+                    .NONE; // the file is optional once the cluster has served, and the first start reports the error
         }
     }
 

@@ -104,16 +104,17 @@ public class StopRules {
 
     /** @param others the voters at whose URLs a server with another timeline runs */
     Optional<Exit> outvoted(@Nullable TimelineClaim own, int voters, List<Long> others) {
-        return others.isEmpty() || voters - others.size() > voters / 2
-                ? Optional.empty()
-                : Optional.of(Exit.mismatch(
-                        StopMark.NONE,
-                        own + ", but the members "
-                                + others.stream()
-                                        .map(Long::toHexString)
-                                        .sorted()
-                                        .toList()
-                                + " have another, so they were started empty, restored or forced without it"));
+        if (others.isEmpty() || voters - others.size() > voters / 2) {
+            return Optional.empty();
+        }
+        List<String> ids = others.stream().map(Long::toHexString).sorted().toList();
+        String advice = own != null && !own.committed() && own.history().getRestoredRevision() != 0
+                ? ". If you have restored this member and the others from different snapshots, restore all of them from one file"
+                : "";
+        return Optional.of(Exit.mismatch(
+                StopMark.NONE,
+                own + ", but the members " + ids
+                        + " have another, so they were started empty, restored or forced without it" + advice));
     }
 
     /**

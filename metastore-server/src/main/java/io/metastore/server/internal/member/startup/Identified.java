@@ -131,7 +131,7 @@ record Identified(
                 cluster.seat(),
                 LevelServices.isRestored(state),
                 cluster.forced());
-        exits.timeline().restoredFrom(Origin.digestIn(locked.data().directory().resolve("member")));
+        exits.timeline().restoredFrom(Origin.digestsIn(locked.data().directory().resolve("member")));
         var _ = exits.exit().thenAccept(context.exit()::complete);
         var unusedRemoval = exits.removal().thenRun(context::removed);
         return exits;

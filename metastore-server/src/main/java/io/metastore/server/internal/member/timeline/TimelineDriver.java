@@ -10,6 +10,7 @@ import io.metastore.server.internal.base.data.DataDirectory;
 import io.metastore.server.internal.base.data.Identity;
 import io.metastore.server.internal.member.Bootstrap;
 import io.metastore.server.internal.net.peer.TimelineClaim;
+import io.metastore.server.internal.net.peer.TimelineClaim.Digests;
 import io.metastore.server.internal.replication.Replica;
 import io.metastore.server.internal.replication.cluster.PeerStatus;
 import io.metastore.storage.cluster.FeatureLevel;
@@ -41,7 +42,7 @@ public final class TimelineDriver {
     private final StateMachine state;
     private final long self;
     private final TimelineKeeper keeper;
-    private volatile long digest;
+    private volatile Digests digests = Digests.NONE;
 
     /** Confined to the worker's jobs. */
     private String loggedFailure = "";
@@ -71,15 +72,15 @@ public final class TimelineDriver {
         return keeper.claim();
     }
 
-    /** Sets the digest that keeps members apart which were restored from different data. Must run before peers can connect. */
-    public void restoredFrom(long snapshotDigest) {
-        digest = snapshotDigest;
+    /** Sets the digests that keep members apart which were restored from different data. Must run before peers can connect. */
+    public void restoredFrom(Digests ofSnapshot) {
+        digests = ofSnapshot;
     }
 
-    /** Like {@link #claim}, with the digest. */
+    /** Like {@link #claim}, with the digests. */
     public @Nullable TimelineClaim claimForHandshake() {
         TimelineClaim now = claim();
-        return now == null ? null : now.withDigest(digest);
+        return now == null ? null : now.withDigests(digests);
     }
 
     /** Whether this timeline began with a force. */

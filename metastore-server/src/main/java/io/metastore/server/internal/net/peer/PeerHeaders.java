@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.grpc.Metadata;
 import io.metastore.server.config.value.HostPort;
+import io.metastore.server.internal.net.peer.TimelineClaim.Digests;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.ArrayList;
@@ -40,6 +41,7 @@ public record PeerHeaders(
     private static final Metadata.Key<String> TO_HAS_SERVED = key("metastore-to-has-served");
     private static final Metadata.Key<String> TIMELINE = key("metastore-history");
     private static final Metadata.Key<String> DIGEST = key("metastore-restored-digest");
+    private static final Metadata.Key<String> KEPT_DIGEST = key("metastore-restored-kept-digest");
     private static final Metadata.Key<String> APPLIED_INDEX = key("metastore-applied-index");
     private static final Metadata.Key<String> TO_URL = key("metastore-to-url");
     private static final Metadata.Key<String> TO_URL_LISTED_AT = key("metastore-to-url-listed-at");
@@ -79,7 +81,8 @@ public record PeerHeaders(
         }
         if (timeline != null) {
             metadata.put(TIMELINE, timeline.encode());
-            metadata.put(DIGEST, Long.toString(timeline.digest()));
+            metadata.put(DIGEST, Long.toString(timeline.digests().whole()));
+            metadata.put(KEPT_DIGEST, Long.toString(timeline.digests().kept()));
         }
         metadata.put(APPLIED_INDEX, Long.toString(appliedIndex));
         if (toUrl != null) {
@@ -115,6 +118,7 @@ public record PeerHeaders(
                     TO_HAS_SERVED,
                     TIMELINE,
                     DIGEST,
+                    KEPT_DIGEST,
                     APPLIED_INDEX,
                     TO_URL,
                     TO_URL_LISTED_AT,
@@ -146,10 +150,8 @@ public record PeerHeaders(
                 parsed.add(uri);
             }
             String timeline = metadata.get(TIMELINE);
-            long digest = metadata.containsKey(DIGEST) ? Long.parseLong(metadata.get(DIGEST)) : 0;
-            String appliedIndex = metadata.get(APPLIED_INDEX);
+            Digests digests = new Digests(number(metadata, DIGEST), number(metadata, KEPT_DIGEST));
             String toUrl = metadata.get(TO_URL);
-            String listedAt = metadata.get(TO_URL_LISTED_AT);
             String proof = metadata.get(KEY_PROOF);
             return new PeerHeaders(
                     Long.parseUnsignedLong(cluster, 16),
@@ -157,13 +159,18 @@ public record PeerHeaders(
                     Long.parseUnsignedLong(to, 16),
                     parsed,
                     metadata.containsKey(TO_HAS_SERVED),
-                    timeline == null ? null : TimelineClaim.decode(timeline).withDigest(digest),
-                    appliedIndex == null ? 0 : Long.parseLong(appliedIndex),
+                    timeline == null ? null : TimelineClaim.decode(timeline).withDigests(digests),
+                    number(metadata, APPLIED_INDEX),
                     toUrl == null ? null : new URI(toUrl),
-                    listedAt == null ? 0 : Long.parseLong(listedAt),
+                    number(metadata, TO_URL_LISTED_AT),
                     proof == null ? null : KeyProof.decode(proof));
         } catch (IllegalArgumentException | URISyntaxException malformed) {
             return null;
         }
+    }
+
+    private static long number(Metadata metadata, Metadata.Key<String> key) {
+        String value = metadata.get(key);
+        return value == null ? 0 : Long.parseLong(value);
     }
 }

@@ -9,14 +9,35 @@ import org.jspecify.annotations.Nullable;
  *
  * @param history until it is committed, the ID is that of an entry in the member's log, or 0
  * @param committed false from a member's first start until it has stored the committed ID
- * @param digest of the data from which the member was restored, or 0. Only the handshake has it
+ * @param digests of the data from which the member was restored. Only the handshake has them
  */
-public record TimelineClaim(History history, boolean committed, long digest) {
-    public TimelineClaim(History history, boolean committed) {
-        this(history, committed, 0);
+public record TimelineClaim(History history, boolean committed, Digests digests) {
+    /**
+     * Identifies the data of a snapshot. Each digest is 0 if unknown.
+     *
+     * @param whole includes the compacted records that await erasure. A restore by release e43afdd2 stored only this one
+     * @param kept omits those records
+     */
+    public record Digests(long whole, long kept) {
+        public static final Digests NONE = new Digests(0, 0);
+
+        boolean differFrom(Digests other) {
+            return kept != 0 && other.kept != 0
+                    ? kept != other.kept
+                    : whole != 0 && other.whole != 0 && whole != other.whole;
+        }
+
+        /** The digest to show to an operator. */
+        public long shown() {
+            return kept != 0 ? kept : whole;
+        }
     }
 
-    public TimelineClaim withDigest(long ofSnapshot) {
+    public TimelineClaim(History history, boolean committed) {
+        this(history, committed, Digests.NONE);
+    }
+
+    public TimelineClaim withDigests(Digests ofSnapshot) {
         return new TimelineClaim(history, committed, ofSnapshot);
     }
 
@@ -48,7 +69,7 @@ public record TimelineClaim(History history, boolean committed, long digest) {
             return Relation.OTHER;
         }
         // Leases, users and roles change no revision.
-        if (own.digest != 0 && peer.digest != 0 && own.digest != peer.digest) {
+        if (own.digests.differFrom(peer.digests)) {
             return Relation.OTHER;
         }
         // A peer whose log lacks the committed ID cannot win an election in this timeline anyway.
@@ -104,6 +125,8 @@ public record TimelineClaim(History history, boolean committed, long digest) {
         return history.getRestoredRevision() == 0
                 ? name
                 : name + " (restored at revision " + history.getRestoredRevision() + ")"
-                        + (digest == 0 ? "" : " from a snapshot with the digest " + Long.toHexString(digest));
+                        + (digests.shown() == 0
+                                ? ""
+                                : " from a snapshot with the digest " + Long.toHexString(digests.shown()));
     }
 }

@@ -84,7 +84,7 @@ record StoppedMember(
                     stored.identity(),
                     members.find(id).map(Member::name).orElse(""),
                     stored.format() < FeatureLevel.HISTORY_IDENTITY ? null : historyOf(member, members),
-                    Origin.digestIn(member),
+                    Origin.digestsIn(member).shown(),
                     raft.lastTerm(),
                     raft.lastIndex(),
                     applied,

@@ -36,6 +36,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Members that have lost all volumes, but not their continuous backup. */
@@ -84,6 +86,47 @@ class FoundingBesideBackupTest extends VolumeScenario {
         backup.put(Flag.INITIAL_CLUSTER_TOKEN, "another");
         initial.forEach(node -> node.launch("new", backup));
         assertThat(a.has("old")).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void emptyMemberWaitsForAnUnmountedVolume(boolean linked) throws Exception {
+        initial = List.of(a);
+        Path volume = directory.resolve("volume");
+        Path root = volume.resolve("backup");
+        backup.put(
+                Flag.BACKUP_DIR,
+                (linked ? Files.createSymbolicLink(directory.resolve("link"), root) : root).toString());
+
+        a.launch("new", backup);
+
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "the log names the volume: " + logged,
+                () -> logged.stream().anyMatch(line -> line.contains("mount its volume")));
+        assertThat(a.started).isNotDone();
+        Files.createDirectories(linked ? root : volume);
+        assertThat(a.has("old")).isFalse();
+    }
+
+    @Test
+    void memberThatJoinsFromARaftSnapshotWritesOneChain() throws Exception {
+        initial = List.of(a);
+        a.launch("auto", Map.of(Flag.SNAPSHOT_COUNT, "10", Flag.SNAPSHOT_CATCHUP_ENTRIES, "1"));
+        for (int i = 0; i < 100; i++) {
+            a.put("old");
+        }
+
+        b.launch("auto", backup).put("new");
+
+        Eventually.await(
+                LocalCluster.BOUND,
+                () -> "the backup has the last write",
+                () -> export(directory.resolve("export.db"), "--to-revision=102"));
+        assertThat(FileTrees.files(directory.resolve("backup")))
+                .filteredOn(file -> file.endsWith("00-origin"))
+                .hasSize(1);
+        assertThat(export(directory.resolve("early.db"), "--to-revision=1")).isFalse();
     }
 
     @Test

@@ -158,8 +158,13 @@ record Replicating(Identified identified, Replica replica) {
         StartContext context = identified.context();
         Opened opened = identified.opened();
         long clusterId = identified.cluster().identity().clusterId();
+        boolean isNew = opened.data().marks().isNew();
         ContinuousBackup backup = ContinuousBackup.start(
-                context.config(), opened.state(), clusterId, context.threads().factory("backup"));
+                context.config(),
+                opened.state(),
+                clusterId,
+                context.threads().factory("backup"),
+                () -> isNew && !context.caughtUp().isDone());
         context.closer().register(backup);
         applier.onEntries(backup.listener());
         backup.bindTo(opened.instrumentation().metrics());

@@ -155,17 +155,24 @@ public final class MemberDirectory {
     /** Whether a file is gone although its volume is mounted. */
     public boolean isDeleted(Location file) throws IOException {
         // The volume may come or go between the checks.
-        return isMounted() && !file.exists() && isMounted();
+        return isMounted(root) && !file.exists() && isMounted(root);
     }
 
     public void requireMounted() throws IOException {
-        if (!isMounted()) {
-            throw new IOException("the parent directory of " + root + " does not exist");
+        requireMounted(root);
+    }
+
+    public static void requireMounted(Location root) throws IOException {
+        if (!isMounted(root)) {
+            throw new IOException(
+                    "the parent directory of " + root + " does not exist; mount its volume, or create it");
         }
     }
 
-    private boolean isMounted() {
-        return root.parent().localPath().map(Files::isDirectory).orElse(true);
+    /** The backup directory may be a link into its volume. */
+    private static boolean isMounted(Location root) {
+        return root.localPath().filter(Files::isSymbolicLink).map(Files::exists).orElse(true)
+                && root.parent().localPath().map(Files::isDirectory).orElse(true);
     }
 
     public List<Location> chains() throws IOException {

@@ -104,6 +104,7 @@ final class BackedUpStore implements AutoCloseable {
                 1 << 20,
                 factory,
                 () -> Instant.ofEpochMilli(millis.get()),
+                () -> false,
                 () -> false);
         backup.readLogFrom(index -> Optional.ofNullable(log.get(index)));
     }

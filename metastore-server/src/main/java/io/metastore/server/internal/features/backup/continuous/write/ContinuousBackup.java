@@ -50,8 +50,17 @@ public final class ContinuousBackup implements AutoCloseable {
     private final Thread snapshotThread;
     private long warnedNanos = System.nanoTime();
 
-    /** Starts the backup. Call it before the first entry is applied. */
-    public static ContinuousBackup start(ServerConfig config, StateMachine state, long clusterId, ThreadFactory threads)
+    /**
+     * Starts the backup. Call it before the first entry is applied.
+     *
+     * @param awaitsCatchUp whether the member has never served, and is still catching up
+     */
+    public static ContinuousBackup start(
+            ServerConfig config,
+            StateMachine state,
+            long clusterId,
+            ThreadFactory threads,
+            BooleanSupplier awaitsCatchUp)
             throws IOException {
         BackupConfig backup = config.backup().orElseThrow();
         SpaceGuard disks = SpaceGuard.of(
@@ -66,7 +75,15 @@ public final class ContinuousBackup implements AutoCloseable {
         BooleanSupplier awaitsSeed = () -> state.standby().getSeeds() == 0
                 && (config.standby().isPresent() || state.standby().getActive());
         return new ContinuousBackup(
-                backup, directory, state, clusterId, bufferBytes, threads, InstantSource.system(), awaitsSeed);
+                backup,
+                directory,
+                state,
+                clusterId,
+                bufferBytes,
+                threads,
+                InstantSource.system(),
+                awaitsCatchUp,
+                awaitsSeed);
     }
 
     static BackupStorage openStorage(ServerConfig config) throws IOException {
@@ -91,12 +108,14 @@ public final class ContinuousBackup implements AutoCloseable {
             long bufferBytes,
             ThreadFactory threads,
             InstantSource clock,
+            BooleanSupplier awaitsCatchUp,
             BooleanSupplier awaitsSeed) {
         this.config = config;
         this.directory = directory;
         buffer = new EntryBuffer(state, clock, bufferBytes);
         sync = new SyncMonitor(clock);
-        increments = new IncrementLoop(directory, buffer, sync, config.interval(), clusterId, clock, awaitsSeed);
+        increments = new IncrementLoop(
+                directory, buffer, sync, config.interval(), clusterId, clock, awaitsCatchUp, awaitsSeed);
         snapshots = new SnapshotLoop(config, directory, state, increments, clock);
         incrementThread = threads.newThread(increments.activity().track(increments));
         snapshotThread = threads.newThread(snapshots.activity().track(snapshots));

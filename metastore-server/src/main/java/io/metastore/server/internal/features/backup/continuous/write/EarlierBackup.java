@@ -53,7 +53,9 @@ public final class EarlierBackup implements Closeable {
         Backoff backoff = ContinuousBackup.newBackoff();
         do {
             try {
+                MemberDirectory.requireMounted(storage.root());
                 String objection = search(storage.root(), revision);
+                MemberDirectory.requireMounted(storage.root());
                 result.accept(objection);
                 if (objection.isEmpty()) {
                     return;

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 final class IncrementLoop implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(IncrementLoop.class);
-    private static final long SEED_POLL_MILLIS = 20;
+    private static final long POLL_MILLIS = 20;
 
     private final MemberDirectory directory;
     private final EntryBuffer buffer;
@@ -36,6 +36,7 @@ final class IncrementLoop implements Runnable {
     private final long clusterId;
     private final InstantSource clock;
     private final long firstIndex;
+    private final BooleanSupplier awaitsCatchUp;
     private final BooleanSupplier awaitsSeed;
 
     private final boolean startedUnseeded;
@@ -58,7 +59,9 @@ final class IncrementLoop implements Runnable {
             Duration interval,
             long clusterId,
             InstantSource clock,
+            BooleanSupplier awaitsCatchUp,
             BooleanSupplier awaitsSeed) {
+        this.awaitsCatchUp = awaitsCatchUp;
         this.awaitsSeed = awaitsSeed;
         this.startedUnseeded = awaitsSeed.getAsBoolean();
         this.directory = directory;
@@ -111,7 +114,7 @@ final class IncrementLoop implements Runnable {
     public void run() {
         Backoff backoff = ContinuousBackup.newBackoff();
         try {
-            Position start = resume();
+            Position start = awaitCatchUp() ? resume() : null;
             resuming = false;
             boolean reread = false;
             while (start != null) {
@@ -147,6 +150,25 @@ final class IncrementLoop implements Runnable {
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    /**
+     * A new member may catch up from a Raft snapshot, which would end an earlier chain with a gap. Returns false if the member
+     * stops first.
+     */
+    private boolean awaitCatchUp() throws InterruptedException {
+        boolean waits = awaitsCatchUp.getAsBoolean();
+        while (waits) {
+            boolean stopping = stopped.await(POLL_MILLIS, TimeUnit.MILLISECONDS);
+            waits = awaitsCatchUp.getAsBoolean();
+            if (waits && stopping) {
+                return false;
+            }
+            if (buffer.hasEnded()) {
+                buffer.begin();
+            }
+        }
+        return true;
     }
 
     private void interrupted(String reason) {
@@ -193,7 +215,7 @@ final class IncrementLoop implements Runnable {
     private @Nullable Position beginAfterSeed() throws InterruptedException {
         buffer.end("the standby is not seeded");
         while (awaitsSeed.getAsBoolean()) {
-            if (stopped.await(SEED_POLL_MILLIS, TimeUnit.MILLISECONDS)) {
+            if (stopped.await(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
                 return null;
             }
         }

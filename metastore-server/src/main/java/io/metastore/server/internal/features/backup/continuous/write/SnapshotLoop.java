@@ -95,7 +95,7 @@ final class SnapshotLoop implements Runnable {
     void releaseIfStalled() {
         if (activity.isIdleFor(STALL.multipliedBy(1L << Math.min(MAX_STALL_DOUBLINGS, stalls.get()))) && release()) {
             stalls.incrementAndGet();
-            failing = true;
+            failing = !increments.isResuming(); // no snapshot is attempted before that
         }
     }
 

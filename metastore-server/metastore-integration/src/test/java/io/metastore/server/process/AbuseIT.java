@@ -52,6 +52,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +69,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * <p>The full load needs 20,000 file descriptors. The floods come from 127.0.0.1, so the per-address limits do not
  * apply.
  */
+@Tag("quiet")
 @Isolated("It measures how another client is served")
 @Timeout(value = 12, unit = TimeUnit.MINUTES)
 class AbuseIT {

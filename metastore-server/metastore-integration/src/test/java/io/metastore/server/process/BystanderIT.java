@@ -46,6 +46,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -55,6 +56,7 @@ import org.junit.jupiter.api.parallel.Isolated;
  * Beside misbehaving clients of the same address, another client keeps its lease, logs in, and passes health checks on new
  * connections. The members have mutual TLS, auth and 256 MiB. {@code -Dslow} uses a short TTL and short timeouts.
  */
+@Tag("quiet")
 @Isolated("It checks how another client is served")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class BystanderIT {

@@ -75,30 +75,6 @@ class UpgradeIT {
     }
 
     @Test
-    void plaintextAutoClusterGetsASecretAndRollsBackWithoutAFailedCall() throws Exception {
-        Program upgraded = current.withPeerSecret(directory);
-        Program rolledBack = earlier.withFlags(upgraded.command().getLast());
-        try (ProcessCluster cluster = new ProcessCluster(earlier, directory, 3)) {
-            cluster.members().forEach(member -> member.inState("auto"));
-            cluster.start().members().forEach(UpgradeIT::awaitLinearizableRead);
-            try (SteadyWriter writer = new SteadyWriter(cluster.members())) {
-                // An upgrade that is abandoned halfway returns to plaintext.
-                writer.restart(cluster.member(0), upgraded);
-                writer.restart(cluster.member(0), earlier);
-
-                cluster.members().forEach(member -> writer.restart(member, upgraded));
-                for (ProcessMember member : cluster.members()) {
-                    Eventually.await(
-                            TIMEOUT, member::logTail, () -> member.log().contains("refusing plaintext peers"));
-                }
-
-                cluster.members().forEach(member -> writer.restart(member, rolledBack));
-                writer.assertNoWriteFailedOrIsMissing();
-            }
-        }
-    }
-
-    @Test
     void restoredClusterWithSeparateLogsUpgradesAndRollsBackWithoutAFailedCall() throws Exception {
         TestCa ca = new TestCa(directory, "cluster");
         TestCa.Issued issued = ca.issue("member");

@@ -156,7 +156,8 @@ class InspectCommandTest {
         "b9518803, cc55beb3fe2c7a6b",
         "c54203ad, 23229dc60a3d56bd",
         "29b517be, 2fd04ceede4bd5ab",
-        "7962b72e, 1595f409ca81584d"
+        "7962b72e, 1595f409ca81584d",
+        "e43afdd2, 26230da317ec24b7"
     })
     void readsTheDirectoriesOfEarlierReleases(String sample, String history) throws Exception {
         unpack(sample);

@@ -4,6 +4,9 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.AccessTarget.CodeUnitAccessTarget;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
@@ -14,6 +17,7 @@ import com.tngtech.archunit.lang.ArchRule;
 import io.metastore.api.EtcdError;
 import io.metastore.storage.internal.Refusal;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.regex.Pattern;
 
 /** The allowed dependencies between modules and packages. */
@@ -211,6 +215,26 @@ class ArchitectureTest {
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io.opentelemetry..", INTERNAL + "features.tracing.otel");
+
+    /** The application of an embedded member can occupy the common pool, its timer and the carriers of virtual threads. */
+    @ArchTest
+    static final ArchRule noClassUsesTheSharedThreadsOfTheJvm = noClasses()
+            .should()
+            .accessTargetWhere(
+                    DescribedPredicate.describe("it runs on shared threads", ArchitectureTest::sharesThreads));
+
+    private static boolean sharesThreads(JavaAccess<?> access) {
+        if (!(access.getTarget() instanceof CodeUnitAccessTarget method)
+                || !method.getOwner().getPackageName().startsWith("java.")) {
+            return false;
+        }
+        boolean takesExecutor =
+                method.getRawParameterTypes().stream().anyMatch(type -> type.isEquivalentTo(Executor.class));
+        return method.getName()
+                        .matches(
+                                "orTimeout|completeOnTimeout|delayedExecutor|commonPool|parallel.*|.*Virtual(Thread.*)?")
+                || (method.getName().endsWith("Async") && !takesExecutor);
+    }
 
     @ArchTest
     static final ArchRule raftKnowsNoKeys = noClasses()

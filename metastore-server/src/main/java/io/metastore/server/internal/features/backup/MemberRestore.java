@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -65,7 +64,7 @@ record MemberRestore(Settings settings, Progress progress) {
      * @throws IOException if the directory is not empty or the snapshot is corrupt; the restore then removes its files
      */
     void run() throws ConfigException, IOException, StartException {
-        var _ = CompletableFuture.runAsync(RaftNode::preload); // on another core, before the Raft files need it
+        Thread.ofPlatform().daemon().start(RaftNode::preload); // on another core, before the Raft files need it
         requireFree();
         boolean existed = Files.exists(settings.dataDir());
         DirectoryLock lock = DataDirectory.lockForRestore(settings.dataDir());

@@ -48,7 +48,7 @@ final class ErrorAudit implements AutoCloseable {
         this.load = load;
         this.all = IntStream.range(0, members.size()).boxed().collect(Collectors.toSet());
         this.sessions = IntStream.range(0, policy == ErrorPolicy.ANY ? 0 : members.size())
-                .mapToObj(member -> new SessionClients(member, load))
+                .mapToObj(member -> new SessionClients(member, members.get(member), load))
                 .toList();
         this.stalls = new MachineStalls(
                 directory.resolve("stalls"),
@@ -97,8 +97,20 @@ final class ErrorAudit implements AutoCloseable {
                 ? new Outage(outage.fault(), outage.hit(), outage.beginNanos(), now)
                 : outage);
         load.pace().burst();
-        if (awaitPass()) {
-            awaitWrites();
+        if (awaitPass() && awaitWrites()) {
+            checkFailedWaiters();
+        }
+    }
+
+    private void checkFailedWaiters() {
+        for (SessionClients clients : sessions) {
+            List<String> keys = clients.keysOfFailedWaiters();
+            if (!keys.isEmpty()) {
+                violations.add(new Violation(
+                        Rule.FAILED_WAITER_LEAVES_NO_KEY,
+                        "after %s, failed Lock calls have left %s"
+                                .formatted(outages.getLast().fault(), keys)));
+            }
         }
     }
 
@@ -148,6 +160,9 @@ final class ErrorAudit implements AutoCloseable {
                 FaultContext.WORK_TIMEOUT,
                 () -> "the session clients exit",
                 () -> sessions.stream().allMatch(SessionClients::hasExited));
+        if (violations.isEmpty() && allAlive()) {
+            checkFailedWaiters();
+        }
         for (SessionClients clients : sessions) {
             if (!clients.lostLeases().isEmpty()) {
                 violations.add(new Violation(

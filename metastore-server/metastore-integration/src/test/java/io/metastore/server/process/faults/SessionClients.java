@@ -25,6 +25,7 @@ import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.UnlockRequest;
 import io.metastore.server.process.Eventually;
+import io.metastore.server.process.ProcessMember;
 import io.metastore.server.process.history.LockKeys;
 import io.metastore.server.process.history.TimedCall;
 import java.time.Duration;
@@ -40,7 +41,7 @@ import java.util.stream.LongStream;
 
 /**
  * The clients of one member that keep many calls in flight: one takes locks with short deadlines, one renews many leases
- * on one stream, and one sends the {@linkplain TimedCall#REFERENCE reference writes}.
+ * on one stream, one sends {@link FailedWaiters}, and one sends the {@linkplain TimedCall#REFERENCE reference writes}.
  */
 final class SessionClients {
 
@@ -67,6 +68,7 @@ final class SessionClients {
     private final Channel references;
     private final Channel locks;
     private final Channel renewals;
+    private final FailedWaiters waiters;
     private final Loop referenceLoop;
     private final List<Loop> waitingLoops;
     private final Set<Long> lostLeases = ConcurrentHashMap.newKeySet();
@@ -78,7 +80,7 @@ final class SessionClients {
     /** Confined to the thread of the lock client. */
     private int nextLock;
 
-    SessionClients(int member, ClusterLoad load) {
+    SessionClients(int member, ProcessMember process, ClusterLoad load) {
         this.member = member;
         this.pace = load.pace();
         CallRecorder recorder = load.recorder();
@@ -87,7 +89,10 @@ final class SessionClients {
         this.locks = recorder.recording("locks", member, load.channel(member));
         this.renewals = recorder.recording("renewals", member, load.channel(member));
         this.referenceLoop = new Loop("reference", Duration.ofMillis(100), this::sendReference);
+        this.waiters = new FailedWaiters(member, process, load.channel(member));
         this.waitingLoops = List.of(
+                new Loop(
+                        "waiters", Duration.ofMillis(300), FailedWaiters.appliesTo(process) ? waiters::send : () -> {}),
                 new Loop("locks", Duration.ofSeconds(1), this::lockAndUnlock),
                 new Loop("renewals", Duration.ofSeconds(2), this::renewAll));
     }
@@ -147,13 +152,18 @@ final class SessionClients {
         return lostLeases;
     }
 
+    /** Returns the keys that failed waiters have left since the last call. */
+    List<String> keysOfFailedWaiters() {
+        return waiters.check();
+    }
+
     void stop() {
         referenceLoop.stopped = true;
         waitingLoops.forEach(loop -> loop.stopped = true);
     }
 
     boolean hasExited() {
-        return waitingLoops.stream().noneMatch(loop -> loop.thread.isAlive());
+        return waitingLoops.stream().noneMatch(loop -> loop.thread.isAlive()) && !waiters.isAnyWaiting();
     }
 
     /** Deletes an absent key, which takes a Raft entry but no revision. Does not wait for the response. */

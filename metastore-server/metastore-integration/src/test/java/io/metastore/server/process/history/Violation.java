@@ -24,6 +24,7 @@ public record Violation(Rule rule, String detail) {
         LEASE_DOES_NOT_END_EARLY,
         LEASE_ENDS,
         LEASE_LEAVES_NO_GHOST,
+        FAILED_WAITER_LEAVES_NO_KEY,
         MEMBERS_AGREE,
         MAJORITY_SERVES,
         MINORITY_DOES_NOT_SERVE,

@@ -40,6 +40,8 @@ import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLServerSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -226,6 +228,42 @@ class PeerConnectionsTest {
         assertEchoes(connect(url), 1 << 20);
         assertThat(PeerDiscovery.askUntil(dialer, List.of(url), any -> true, TIMEOUT, failure -> {}))
                 .isPresent();
+    }
+
+    @Test
+    void leavesAnHttp2ProxyWhoseCertificateIsRevoked(@TempDir Path directory) throws Exception {
+        TestCa ca = new TestCa(directory, "peers");
+        var issued = ca.issue("proxy");
+        var tls = (JdkSslContext) SslContextBuilder.forServer(
+                        issued.certificate().toFile(), issued.key().toFile())
+                .sslProvider(SslProvider.JDK)
+                .build();
+        var socket = (SSLServerSocket) tls.context().getServerSocketFactory().createServerSocket();
+        SSLParameters http2 = socket.getSSLParameters();
+        http2.setApplicationProtocols(new String[] {"h2"});
+        socket.setSSLParameters(http2);
+        TcpProxy relay = relay(socket, true);
+        Path list = directory.resolve("list");
+        ca.revoke(list);
+        var config = new TlsConfig(
+                null,
+                null,
+                null,
+                ca.certificate(),
+                false,
+                list,
+                AllowedNames.ANY,
+                false,
+                List.of(),
+                List.of("TLSv1.3"),
+                false);
+        dialer = new PeerDialer(PeerClientTls.load(config), null);
+        PeerNetwork caller = connect(URI.create("https://" + relay.endpoint()));
+        assertEchoes(caller, 1);
+
+        ca.revoke(list, issued);
+
+        Eventually.await(TIMEOUT, () -> "the connection closes", () -> caller.connectedFor(CALLEE) == null);
     }
 
     @Test

@@ -36,7 +36,11 @@ class TutorialTest {
         Process basics = run("Basics.java");
 
         assertEquals(
-                List.of("red at revision 2", "config/color changed at revision 3", "held: true", "free for others: false"),
+                List.of(
+                        "red at revision 2",
+                        "config/color changed at revision 3",
+                        "held: true",
+                        "free for others: false"),
                 basics.inputReader().readAllLines());
         assertEquals(0, basics.waitFor());
     }

@@ -23,8 +23,8 @@ final class CommandChecker {
     /** Options of etcdctl and the JVM that the prose mentions without their program. */
     private static final Set<String> EXTERNAL_FLAGS = Set.of("--learner", "--enable-native-access", "--add-reads");
 
-    private static final Pattern EXTERNAL_PROPERTY =
-            Pattern.compile("skipTests|(surefire|failsafe|jazzer|com|sun)\\..*");
+    private static final Pattern EXTERNAL_PROPERTY = Pattern.compile(
+            "maven\\.compiler\\.useIncrementalCompilation|skipTests|(surefire|failsafe|jazzer|com|sun)\\..*");
 
     private final String poms = Repository.read(Repository.poms())
             + Repository.read(Repository.ROOT.resolve("metastore-server/metastore-embedded/examples/pom.xml"));

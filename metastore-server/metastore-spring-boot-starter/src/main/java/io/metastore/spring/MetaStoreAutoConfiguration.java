@@ -3,7 +3,7 @@ package io.metastore.spring;
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.metrics.MicrometerMetrics;
-import io.metastore.embedded.recipes.PeriodicTask;
+import io.metastore.embedded.recipes.Recipe;
 import io.metastore.embedded.recipes.WorkQueue;
 import io.metastore.embedded.recipes.Workers;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -43,7 +43,7 @@ public final class MetaStoreAutoConfiguration {
     /** Usually no other bean asks for these, so lazy ones would never run. */
     @Bean
     static LazyInitializationExcludeFilter metaStoreEagerWork() {
-        return LazyInitializationExcludeFilter.forBeanTypes(Workers.class, WorkQueue.class, PeriodicTask.class);
+        return LazyInitializationExcludeFilter.forBeanTypes(Workers.class, WorkQueue.class, Recipe.class);
     }
 
     /** Never lazy, because a rejected login must fail the start. */

@@ -12,8 +12,8 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.core.env.Environment;
 
 /**
- * Starts a context's workers and periodic tasks after its other beans, and stops them first. They are those that use the starter's
- * client, and those that the refreshing thread creates with any client. A stop is not final, because Spring pauses test contexts.
+ * Starts a context's workers, periodic tasks, latches and registrations after its other beans, and stops them first. They are those that use
+ * the starter's client, and those that the refreshing thread creates with any client. A stop is not final, because Spring pauses test contexts.
  *
  * <p>It is a {@link BeanPostProcessor} only because Spring creates those before all ordinary beans, on the refreshing thread.
  */

@@ -8,8 +8,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.metastore.embedded.MetaStore;
+import io.metastore.embedded.client.Leadership;
 import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.recipes.LeaderLatch;
 import io.metastore.embedded.recipes.PeriodicTask;
+import io.metastore.embedded.recipes.PrefixCache;
+import io.metastore.embedded.recipes.Registration;
 import io.metastore.embedded.recipes.WorkQueue;
 import io.metastore.embedded.recipes.Workers;
 import java.time.Duration;
@@ -22,12 +26,15 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.framework.autoproxy.BeanNameAutoProxyCreator;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.SmartLifecycle;
@@ -37,6 +44,7 @@ import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
 import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.core.SpringProperties;
+import org.springframework.core.env.Environment;
 import org.springframework.scheduling.support.CronExpression;
 
 @Timeout(120)
@@ -248,6 +256,102 @@ class WorkLifecycleTest {
 
             app.start();
             await("both have run", () -> EVENTS.containsAll(List.of("second", "task")));
+        }
+    }
+
+    record Elected() {}
+
+    static class Announcing {
+        @Bean
+        MetaStoreClient client() {
+            return outside.client();
+        }
+
+        @Bean
+        Connections connections() {
+            return new Connections();
+        }
+
+        @Bean
+        LeaderLatch latch(MetaStoreClient client, Connections connections, ApplicationEventPublisher publisher) {
+            return LeaderLatch.start(client, "leader", "", new LeaderLatch.Listener() {
+                @Override
+                public void onElected(Leadership leadership) {
+                    publisher.publishEvent(new Elected());
+                }
+
+                @Override
+                public void onLost() {
+                    EVENTS.add("lost connected=" + connections.isRunning());
+                }
+            });
+        }
+
+        @Bean
+        Registration registration(MetaStoreClient client) {
+            return Registration.start(client, "instance", "", Duration.ofHours(1));
+        }
+
+        @Bean
+        @DependsOn({"latch", "registration"})
+        PrefixCache cache(MetaStoreClient client) throws InterruptedException {
+            Thread.sleep(QUIET_MILLIS);
+            PrefixCache cache = PrefixCache.start(client, "");
+            cache.whenReady().join();
+            assertThat(cache.entries()).isEmpty();
+            return cache;
+        }
+
+        @EventListener(Elected.class)
+        void onElected() {
+            EVENTS.add("elected");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void instanceIsAnnouncedOnlyWhileItsBeansRun(boolean lazy) throws Exception {
+        try (var app = start(Announcing.class, "spring.main.lazy-initialization=" + lazy)) {
+            assertThat(EVENTS.take()).isEqualTo("elected");
+            await("it is registered", () -> outside.client().get("instance").isPresent());
+
+            app.stop();
+
+            assertThat(EVENTS).containsExactly("lost connected=true");
+            assertThat(outside.client().scan("")).isEmpty();
+        }
+    }
+
+    static class Advised {
+        @Bean
+        static BeanNameAutoProxyCreator proxies(Environment settings) {
+            BeanNameAutoProxyCreator proxies = new BeanNameAutoProxyCreator();
+            proxies.setBeanNames("metaStoreClient");
+            proxies.setInterceptorNames("advice");
+            proxies.setProxyTargetClass(settings.getRequiredProperty("subclass", Boolean.class));
+            return proxies;
+        }
+
+        @Bean
+        static MethodInterceptor advice() {
+            return call -> {
+                EVENTS.add(call.getMethod().getName());
+                return call.proceed();
+            };
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void recipesWorkThroughAnAspect(boolean subclass) throws Exception {
+        try (var app = start(Advised.class, TEMPORARY, "subclass=" + subclass);
+                WorkQueue queue = WorkQueue.on(client(app), "q/")) {
+            assertThat(AopUtils.isCglibProxy(client(app))).isEqualTo(subclass);
+            queue.add("job");
+            queue.consume(1, job -> {});
+
+            await("the job is completed", () -> queue.size() == 0);
+            assertThat(EVENTS).contains("transact");
         }
     }
 

@@ -2,7 +2,6 @@ package io.metastore.embedded.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.metastore.embedded.internal.transactions.Transactions;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -53,12 +52,12 @@ public interface MetaStoreClient {
     MetaStoreClient withNamespace(String prefix);
 
     /**
-     * Returns the library's client behind a decorator, or this client if there is none. Recipes use it for the calls that this interface
-     * lacks, such as a queue's claims, so a decorator does not see those. It therefore must not rewrite a recipe's keys or values: use
-     * {@link #withNamespace} for a prefix. The default finds the client with an empty transaction, which sends no request.
+     * Returns the library's client behind a decorator, or this client if there is none. A decorator must override it to return
+     * {@code delegate.unwrap()}, or recipes refuse it. A recipe calls it once, and bypasses the decorator for some requests, such as a
+     * queue's claims. So a decorator must not rewrite a recipe's keys or values: use {@link #withNamespace} for a prefix.
      */
     default MetaStoreClient unwrap() {
-        return transact(tx -> Transactions.clientOf(tx).orElse(this));
+        return this;
     }
 
     Optional<KeyValue> get(String key);

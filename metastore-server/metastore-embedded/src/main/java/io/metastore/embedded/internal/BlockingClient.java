@@ -39,8 +39,11 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Waits for each call on the caller's thread. It bypasses {@link AsyncClient} to save a thread switch. */
-sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
+/**
+ * Waits for each call on the caller's thread. It bypasses {@link AsyncClient} to save a thread switch. It is not sealed, because Spring
+ * Boot applies an aspect with a subclass.
+ */
+class BlockingClient implements MetaStoreClient {
     private final Session session;
     private final Rpc rpc;
     private final KvCalls kv;
@@ -55,11 +58,6 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     Session session() {
         return session;
-    }
-
-    @Override
-    public MetaStoreClient unwrap() {
-        return this;
     }
 
     @Override
@@ -165,7 +163,7 @@ sealed class BlockingClient implements MetaStoreClient permits ConnectedClient {
 
     @Override
     public <T extends @Nullable Object> T transact(Function<Transaction, T> function) {
-        return session.transactions().run(this, kv.via(rpc.inTrace()), function);
+        return session.transactions().run(kv.via(rpc.inTrace()), function);
     }
 
     @Override

@@ -25,14 +25,14 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The client that owns a remote connection and its runtime. */
-public final class ConnectedClient extends BlockingClient implements RemoteClient {
+/** The client that owns a remote connection and its runtime. Like its superclass, it is open to Spring's proxies. */
+public class ConnectedClient extends BlockingClient implements RemoteClient {
     private final ClientRuntime runtime;
     private final FailoverRouter router;
     private final ConnectionStates states;
     private final @Nullable ClientMetrics metrics;
 
-    private ConnectedClient(Rpc rpc, FailoverRouter router, @Nullable MetricsSink sink) {
+    ConnectedClient(Rpc rpc, FailoverRouter router, @Nullable MetricsSink sink) {
         super(Session.open(rpc, Namespace.NONE), ClientRuntime.DEFAULT_LOCK_TTL);
         this.runtime = rpc.runtime();
         this.router = router;

@@ -14,6 +14,7 @@ import io.metastore.embedded.internal.queue.QueueKeys;
 import io.metastore.embedded.internal.queue.QueueView;
 import io.metastore.embedded.internal.transactions.FunctionScope;
 import io.metastore.embedded.internal.transactions.Transactions;
+import io.metastore.embedded.recipes.QueueMeters.Outcome;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -24,25 +25,26 @@ import java.util.function.Consumer;
  * to live, and another consumer then gets the job. Thread-safe.
  */
 public final class Claim implements AutoCloseable {
-    private final MetaStoreClient client;
+    private final WorkQueue queue;
     private final QueueKeys keys;
     private final Claims claims;
     private final Claimed claimed;
     private final QueueView.Job job;
+    private final long startNanos = System.nanoTime();
     private final AtomicBoolean open = new AtomicBoolean(true);
     private volatile boolean completionTried;
 
-    Claim(MetaStoreClient client, QueueKeys keys, Claims claims, Claimed claimed) {
-        this.client = client;
-        this.keys = keys;
+    Claim(WorkQueue queue, Claims claims, Claimed claimed) {
+        this.queue = queue;
+        this.keys = queue.keys;
         this.claims = claims;
         this.claimed = claimed;
         this.job = claimed.job();
     }
 
-    /** Returns the job's ID. */
+    /** Returns the ID that the job was added with, also if it is now a dead letter. */
     public String id() {
-        return job.id();
+        return keys.mayHoldDeadLetters() ? QueueKeys.jobIdOf(job.id()) : job.id();
     }
 
     public String value() {
@@ -60,16 +62,16 @@ public final class Claim implements AutoCloseable {
 
     /** Reads why a job of {@link WorkQueue#deadLetters} has failed. Empty for other jobs. */
     public Optional<String> error() {
-        return client.get(keys.error(id())).map(KeyValue::value);
+        return queue.client.get(keys.error(job.id())).map(KeyValue::value);
     }
 
     /** Returns a condition that is true only while this claim is held. */
     public Condition guard() {
-        return Condition.modifiedAt(keys.claim(id()), job.claimRevision());
+        return Condition.modifiedAt(keys.claim(job.id()), job.claimRevision());
     }
 
     private Condition jobIsUnchanged() {
-        return Condition.modifiedAt(keys.job(id()), job.revision());
+        return Condition.modifiedAt(keys.job(job.id()), job.revision());
     }
 
     /** Returns a number that is greater for each later claim of this job, so that other systems can reject an earlier one. */
@@ -88,27 +90,29 @@ public final class Claim implements AutoCloseable {
     }
 
     /**
-     * Deletes the job and applies the function's writes in one {@linkplain MetaStoreClient#transact transaction}.
+     * Deletes the job and applies the function's writes in one {@linkplain MetaStoreClient#transact transaction}. It also works
+     * on an interrupted thread, and leaves the flag set.
      *
      * @return false if nothing was written, because the claim is lost, another client has deleted or replaced the job, or the function has required a false condition.
      *     A dead letter also stays if the function puts nothing because {@code add} has met a known ID.
      */
     public boolean complete(Consumer<Transaction> function) {
+        return complete(Outcome.COMPLETED, function);
+    }
+
+    boolean complete(Outcome outcome, Consumer<Transaction> function) {
         FunctionScope.requireOutside("Claim.complete", "job.complete(tx -> ...) around the other writes");
         if (!open.get()) {
             return false;
         }
         completionTried = true;
+        boolean interrupted = Thread.interrupted();
         try {
-            client.transact(tx -> {
+            queue.client.transact(tx -> {
                 tx.require(guard());
                 tx.require(jobIsUnchanged());
-                tx.delete(keys.job(id()));
-                tx.delete(keys.claim(id()));
-                tx.delete(keys.state(id()));
-                if (keys.mayHoldDeadLetters()) {
-                    tx.delete(keys.error(id()));
-                }
+                queue.delete(tx, job.id());
+                tx.delete(keys.claim(job.id()));
                 function.accept(tx);
                 if (Transactions.onlyDropsJob(tx) && isDeadLetter()) {
                     throw new RejectedException(Reason.CONDITION_FAILED, "the letter's value would be lost");
@@ -121,8 +125,12 @@ public final class Claim implements AutoCloseable {
                 throw rejected;
             }
             return false;
+        } finally {
+            if (interrupted) {
+                Thread.currentThread().interrupt();
+            }
         }
-        if (open.compareAndSet(true, false)) {
+        if (end(outcome)) {
             claims.onEnded(claimed);
         }
         return true;
@@ -151,8 +159,17 @@ public final class Claim implements AutoCloseable {
     }
 
     void fail(JobState next) {
-        if (open.compareAndSet(true, false)) {
+        if (end(Outcome.FAILED)) {
             claims.onFailed(claimed, next);
         }
+    }
+
+    /** Returns false if the claim has ended before. */
+    private boolean end(Outcome outcome) {
+        boolean ends = open.compareAndSet(true, false);
+        if (ends) {
+            queue.meters.record(outcome, System.nanoTime() - startNanos);
+        }
+        return ends;
     }
 }

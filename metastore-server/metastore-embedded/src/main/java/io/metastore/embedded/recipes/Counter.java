@@ -5,13 +5,13 @@ import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.Clients;
+import io.metastore.embedded.internal.Session;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.transactions.FunctionScope;
 import io.metastore.embedded.internal.transactions.Transactions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 
 /**
  * A number in one key, in decimal. Each addition is applied exactly once, as in {@link MetaStoreClient#transact}, so increments
@@ -20,8 +20,7 @@ import java.util.concurrent.Executor;
 public final class Counter {
     private final MetaStoreClient client;
     private final String key;
-    /** Runs the transactions, so that an interrupt of one caller does not fail the others. */
-    private final Executor threads;
+    private final Session session;
 
     // Guarded by this.
     private final List<Addition> waiting = new ArrayList<>();
@@ -32,7 +31,7 @@ public final class Counter {
     private Counter(MetaStoreClient client, String key) {
         this.client = client;
         this.key = Recipe.requireName(key);
-        this.threads = Clients.sessionOf(client).runtime()::runCallback;
+        this.session = Clients.sessionOf(Clients.unwrap(client));
     }
 
     /** Sends no request. The counter is 0 while the key is absent. */
@@ -64,7 +63,8 @@ public final class Counter {
             committing = true;
         }
         if (starts) {
-            threads.execute(this::commitAll);
+            // On another thread, so that an interrupt of one caller does not fail the others.
+            session.runtime().runCallback(this::commitAll);
         }
         return Futures.await(addition.result());
     }
@@ -81,7 +81,7 @@ public final class Counter {
      * @throws IllegalArgumentException if the transaction has another namespace than this counter
      */
     public long add(Transaction tx, long delta) {
-        Transactions.requireNamespace(Clients.sessionOf(client).kv().namespace(), tx, "the counter " + key);
+        Transactions.requireNamespace(session.kv().namespace(), tx, "the counter " + key);
         return addIn(tx, delta);
     }
 

@@ -2,7 +2,7 @@ package io.metastore.embedded.recipes;
 
 import io.metastore.embedded.client.KeyValue;
 
-/** A job that has failed for good, as {@link WorkQueue#listDeadLetters} has read it. Immutable. */
+/** A job that has failed for good, as {@link WorkQueue#listDeadLetters} has read it. Immutable. Its getters let JSON libraries write it. */
 public final class DeadLetter {
     private final String id;
     private final KeyValue entry;
@@ -14,7 +14,7 @@ public final class DeadLetter {
         this.error = error;
     }
 
-    /** Returns the ID for {@link WorkQueue#replay}. It is the job's, with a suffix if an earlier letter had that. */
+    /** Returns the ID for {@link WorkQueue#replay} and {@link WorkQueue#remove}. It is the job's, with a suffix if an earlier letter had that. */
     public String id() {
         return id;
     }
@@ -30,6 +30,18 @@ public final class DeadLetter {
     /** Returns why the last attempt has failed, or the empty string if that was not stored. */
     public String error() {
         return error;
+    }
+
+    public String getId() {
+        return id();
+    }
+
+    public String getValue() {
+        return value();
+    }
+
+    public String getError() {
+        return error();
     }
 
     @Override

@@ -11,6 +11,7 @@ import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.keys.StoredKeyValue;
 import io.metastore.embedded.internal.queue.QueueKeys;
 import io.metastore.embedded.internal.transactions.Transactions;
+import io.metastore.embedded.recipes.QueueMeters.Outcome;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,10 +39,12 @@ record DeadLetters(MetaStoreClient client, QueueKeys keys) {
     /** Returns whether the job has moved. A lost claim, or a change of the job by another client, prevents that. */
     boolean add(Claim job, String error) {
         QueueKeys dead = keys.deadLetters();
-        return job.complete(tx -> {
+        return job.complete(Outcome.DEAD_LETTER, tx -> {
             String id = job.id();
-            while (tx.get(dead.job(id)).isPresent()) {
-                id += "-" + job.fencingToken();
+            long number = job.fencingToken();
+            while (!QueueKeys.jobIdOf(id).equals(job.id())
+                    || tx.get(dead.job(id)).isPresent()) {
+                id = QueueKeys.letterId(job.id(), number++);
             }
             tx.put(dead.job(id), job.valueBytes());
             tx.put(dead.error(id), Ascii.truncate(error, MAX_ERROR_CHARS, "..."));
@@ -73,17 +76,18 @@ record DeadLetters(MetaStoreClient client, QueueKeys keys) {
     /** See {@link WorkQueue#replay}. */
     boolean replay(String id) {
         QueueKeys dead = keys.deadLetters();
+        String job = keys.job(QueueKeys.jobIdOf(id));
         return client.transact(tx -> {
             Optional<KeyValue> letter = tx.get(dead.job(id));
             if (letter.isEmpty()) {
                 return false;
             }
-            if (tx.get(keys.job(id)).isPresent()) {
+            if (tx.get(job).isPresent()) {
                 throw new RejectedException(
                         Reason.CONDITION_FAILED,
-                        "cannot replay the dead letter " + id + " while the queue has a job with that ID");
+                        "cannot replay the dead letter " + id + " while the queue has a job with its ID");
             }
-            tx.put(keys.job(id), letter.get().valueBytes());
+            tx.put(job, letter.get().valueBytes());
             tx.delete(dead.job(id));
             tx.delete(dead.error(id));
             tx.delete(dead.state(id));

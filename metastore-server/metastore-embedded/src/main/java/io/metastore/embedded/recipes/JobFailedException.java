@@ -2,11 +2,15 @@ package io.metastore.embedded.recipes;
 
 import static java.util.Objects.requireNonNull;
 
+import io.metastore.embedded.internal.queue.JobState;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** A {@link Workers.Handler} throws this to decide what happens to its failed job. The message is logged, and is a dead letter's error. */
+/**
+ * A {@link Workers.Handler} throws this to decide what happens to its failed job, also through a future's {@code join} or {@code get}.
+ * The message is logged, and is a dead letter's error.
+ */
 public final class JobFailedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -17,14 +21,32 @@ public final class JobFailedException extends RuntimeException {
         this.retryDelay = retryDelay;
     }
 
-    /** The job is due again after {@code delay}, or after a day if that is sooner. The attempt counts, and can be the last. */
+    /**
+     * The job is due again after {@code delay}. The attempt counts, and can be the last.
+     *
+     * @throws IllegalArgumentException if the delay is longer than a day
+     */
     public static JobFailedException retryAfter(Duration delay, String message) {
-        return new JobFailedException(message, requireNonNull(delay, "delay"));
+        if (delay.compareTo(JobState.MAX_CHOSEN_DELAY) > 0) {
+            throw new IllegalArgumentException(
+                    "cannot retry after " + delay + ", because the limit is a day: " + message);
+        }
+        return new JobFailedException(message, delay);
+    }
+
+    /** Like {@link #retryAfter(Duration, String)}, with a cause for the log. */
+    public static JobFailedException retryAfter(Duration delay, String message, @Nullable Throwable cause) {
+        return (JobFailedException) retryAfter(delay, message).initCause(cause);
     }
 
     /** The job moves to the dead letters, although it may have attempts left. */
     public static JobFailedException giveUp(String message) {
         return new JobFailedException(message, null);
+    }
+
+    /** Like {@link #giveUp(String)}, with a cause for the log. */
+    public static JobFailedException giveUp(String message, @Nullable Throwable cause) {
+        return (JobFailedException) giveUp(message).initCause(cause);
     }
 
     /** Empty if the handler has given up. */

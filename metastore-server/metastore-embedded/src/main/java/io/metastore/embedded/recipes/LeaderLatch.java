@@ -8,6 +8,8 @@ import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.locks.Acquisition;
+import io.metastore.embedded.internal.work.Runs;
+import io.metastore.embedded.internal.work.WorkGroup.Role;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -30,7 +32,7 @@ public final class LeaderLatch extends Recipe {
         /** If this throws, the latch resigns and campaigns again. Closing the leadership has the same effect. */
         void onElected(Leadership leadership);
 
-        /** Also called when the latch is closed. A successor then waits until this call has returned. */
+        /** Also called when the latch is closed, or Spring stops it. A successor then waits until this call has returned. */
         default void onLost() {}
     }
 
@@ -38,6 +40,7 @@ public final class LeaderLatch extends Recipe {
     private final String election;
     private final String value;
     private final Listener listener;
+    private final Runs runs;
     private volatile @Nullable LatchTerm term;
     private volatile @Nullable CompletableFuture<Leadership> campaign;
 
@@ -47,6 +50,7 @@ public final class LeaderLatch extends Recipe {
         this.election = election;
         this.value = requireNonNull(value, "value");
         this.listener = requireNonNull(listener, "listener");
+        this.runs = joinGroup(Role.ANNOUNCEMENT);
     }
 
     /** Starts a latch for callers that poll {@link #leadership}. */
@@ -68,8 +72,13 @@ public final class LeaderLatch extends Recipe {
 
     @Override
     void runOnce() {
-        await(client.leader(election)); // reveals wrong credentials, and waits for a quorum before creating a lease
+        await(client.leader(election)); // reveals wrong credentials
         markReady();
+        announce(runs, this::campaignOnce, this::release);
+    }
+
+    private void campaignOnce() {
+        await(client.leader(election)); // waits for a quorum before creating a lease
         boolean accepted;
         CompletableFuture<Leadership> started = client.campaign(election, value);
         campaign = started;
@@ -95,6 +104,11 @@ public final class LeaderLatch extends Recipe {
     /** Tells a listener that is still running to stop. The lease stays, because a successor would work beside it. */
     @Override
     void onSlowClose() {
+        onPause();
+    }
+
+    @Override
+    void onPause() {
         LatchTerm current = term;
         if (current != null) {
             current.resign();

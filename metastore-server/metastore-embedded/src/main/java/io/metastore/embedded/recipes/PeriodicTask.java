@@ -1,6 +1,7 @@
 package io.metastore.embedded.recipes;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import com.google.common.primitives.Longs;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
@@ -14,17 +15,22 @@ import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.internal.Clients;
+import io.metastore.embedded.internal.Session;
 import io.metastore.embedded.internal.calls.Errors;
 import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.queue.JobState;
 import io.metastore.embedded.internal.work.Run;
 import io.metastore.embedded.internal.work.Runs;
+import io.metastore.embedded.internal.work.WorkGroup.Role;
+import io.metastore.embedded.metrics.MetricsSink.Kind;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,6 +41,7 @@ import org.slf4j.LoggerFactory;
  * throws, the task runs again, so it should tolerate a repetition. Periods in which no instance ran are skipped.
  *
  * <p>The key {@code name} holds a time of the last completed period in milliseconds, and the running instance holds the lock {@code name}.
+ * The key {@code name/~due} repeats that time, and adds when the task is due next. It tells a changed schedule from a missed time.
  */
 public final class PeriodicTask extends Recipe {
     private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
@@ -44,28 +51,42 @@ public final class PeriodicTask extends Recipe {
 
     private static final Duration RECORD_PAUSE = Duration.ofMillis(100);
 
-    private final MetaStoreClient client;
+    private static final ScopedValue<Boolean> IN_TASK = ScopedValue.newInstance();
+
     private final AsyncMetaStoreClient async;
     private final String name;
+    private final String dueKey;
     private final Schedule schedule;
     private final Runnable task;
     private final Runs runs;
+    private final AtomicLong lastSuccessMillis = new AtomicLong();
+    private final Runnable removeMeter;
 
     // Confined to the recipe's thread.
     /** The stamp of a run that has succeeded here, until the key has it. */
     private OptionalLong unrecorded = OptionalLong.empty();
+
+    /** Whether this instance has brought the keys in line with its schedule. It does so once, because instances can disagree. */
+    private boolean adopted;
 
     private long reportedAhead;
     private int failures;
 
     private PeriodicTask(MetaStoreClient client, String name, Schedule schedule, Runnable task) {
         super(client, requireName(name));
-        this.client = client;
-        this.async = client.async();
+        this.async = unwrapped.async();
         this.name = name;
+        this.dueKey = name + "/~due";
         this.schedule = schedule;
         this.task = requireNonNull(task, "task");
-        this.runs = Runs.of(client, name, Clients.workGroupOf(client));
+        this.runs = joinGroup(Role.WORK);
+        Session session = Clients.sessionOf(unwrapped);
+        this.removeMeter = session.addMeter(
+                Kind.GAUGE,
+                "metastore_task_last_success_seconds",
+                "When a periodic task last succeeded on any instance, since 1970.",
+                Map.of("task", session.kv().namespace().encode(name).toStringUtf8()),
+                () -> lastSuccessMillis.get() / 1000.0);
     }
 
     /** Starts in the background, and runs the task at once if the current period is not completed. Periods count from 1970-01-01T00:00Z. */
@@ -78,9 +99,10 @@ public final class PeriodicTask extends Recipe {
 
     /**
      * Starts in the background, and runs the task at the times of a function, such as {@code next} of Spring's {@code CronExpression}.
-     * A new task waits for its first time. If times were missed, the task runs once, as soon as an instance can.
+     * A new task waits for its first time. If times were missed, the task runs once, as soon as an instance can. Times that
+     * only a changed function puts into the past cause no run.
      *
-     * @param next gets the start of the last run in {@code zone}, and returns a later time, or null for never
+     * @param next gets the start of the last run in {@code zone}, and returns a later time, or null for never. Equal arguments must give equal times.
      * @throws RejectedException if the function fails for the current time, or returns no later one
      */
     public static PeriodicTask start(
@@ -96,7 +118,6 @@ public final class PeriodicTask extends Recipe {
 
     private static PeriodicTask start(MetaStoreClient client, String name, Schedule schedule, Runnable task) {
         PeriodicTask periodic = new PeriodicTask(client, name, schedule, task);
-        periodic.runs.setLimit(1);
         periodic.launch();
         return periodic;
     }
@@ -108,28 +129,44 @@ public final class PeriodicTask extends Recipe {
 
     @Override
     void finishWork(Duration limit) {
-        runs.close();
-        if (!Run.isInProgressHere()) { // two runs that close each other must not both wait
+        if (!IN_TASK.isBound() && !Worker.IN_HANDLER.isBound()) { // two runs that close each other must not both wait
             runs.awaitRunning(limit);
         }
     }
 
     @Override
     void release() {
-        runs.close();
+        removeMeter.run();
     }
 
     @Override
     void runOnce() {
-        long waitMillis = millisUntilDue(lastCompleted());
+        OptionalLong last = lastCompleted();
         markReady();
+        last.ifPresent(this::reportIfAhead);
+        adopted = adopted || last.isEmpty() || storedDue(last.getAsLong()) == schedule.dueAfter(last.getAsLong());
+        long waitMillis = adopted ? millisUntilDue(last) : 0;
         if (waitMillis > 0) {
             pause(Math.min(MAX_SLEEP_MILLIS, waitMillis));
-        } else if (runs.awaitAdmission()) {
-            try (Lock lock = await(Clients.lockInFullStore(client, name))) {
-                runIfDue(lock);
+        } else if (awaitAdmission(runs)) {
+            try (Lock lock = await(Clients.lockInFullStore(unwrapped, name))) {
+                if (adopted) {
+                    runIfDue(lock);
+                } else {
+                    adopted = adopt(lock);
+                }
             }
         }
+    }
+
+    /** A time was missed only if the stored schedule has missed one too. Otherwise this one counts from now. False if the lock is lost. */
+    private boolean adopt(Lock lock) {
+        OptionalLong last = lastCompleted();
+        if (millisUntilDue(last) > 0) {
+            return write(lock, putDue(last.getAsLong()));
+        }
+        long now = System.currentTimeMillis();
+        return last.isEmpty() || storedDue(last.getAsLong()) <= now || record(schedule.stamp(now), lock);
     }
 
     private void runIfDue(Lock lock) {
@@ -157,28 +194,52 @@ public final class PeriodicTask extends Recipe {
         try (run) {
             run.markBusy(() -> false);
             // A Runnable cannot throw InterruptedException, so it may return early instead.
-            if (!callListener(task) || run.wasInterrupted()) {
+            if (!ScopedValue.where(IN_TASK, true).call(() -> callListener(task)) || run.wasInterrupted()) {
                 return false;
             }
             run.markBusy(() -> true);
             failures = 0;
+            lastSuccessMillis.set(System.currentTimeMillis());
             unrecorded = OptionalLong.of(stamp);
             record(stamp, lock);
             return true;
         }
     }
 
-    /** Writes the key while the lock is held. Naming the lock's lease lets a full store accept that. */
-    private void record(long stamp, Lock lock) {
+    private boolean record(long stamp, Lock lock) {
+        boolean written = write(lock, Op.put(name, Long.toString(stamp)), putDue(stamp));
+        if (written) {
+            unrecorded = OptionalLong.empty();
+        }
+        return written;
+    }
+
+    private Op putDue(long stamp) {
+        try {
+            return Op.put(dueKey, stamp + " " + schedule.dueAfter(stamp));
+        } catch (RejectedException reportedByTheNextRound) {
+            return Op.delete(dueKey); // the run must be recorded all the same
+        }
+    }
+
+    /** Returns 0 unless the time belongs to this stamp. An operator or an earlier release changes only the stamp. */
+    private long storedDue(long stamp) {
+        String prefix = stamp + " ";
+        return await(async.get(dueKey))
+                .map(KeyValue::value)
+                .filter(value -> value.startsWith(prefix))
+                .map(value -> requireNonNullElse(Longs.tryParse(value.substring(prefix.length())), 0L))
+                .orElse(0L);
+    }
+
+    /** Writes while the lock is held. Naming the lock's lease lets a full store accept that. */
+    private boolean write(Lock lock, Op... writes) {
         long lease = lock.lease().id();
         Txn write = Txn.when(Condition.leaseIs(name + "/" + Long.toHexString(lease), lease))
-                .then(Op.put(name, Long.toString(stamp)));
+                .then(writes);
         while (true) {
             try {
-                if (client.commit(write).succeeded()) {
-                    unrecorded = OptionalLong.empty();
-                }
-                return;
+                return unwrapped.commit(write).succeeded();
             } catch (MetaStoreException failure) {
                 if (!Errors.isTransient(failure) || !lock.isHeld()) {
                     throw failure;
@@ -207,14 +268,22 @@ public final class PeriodicTask extends Recipe {
             throw new RejectedException(
                     Reason.INVALID_REQUEST, "the value of " + name + " is not a time in milliseconds");
         }
+        if (schedule.runsAtFirstStart() || last.get().version() > 1) { // otherwise the key is from the first start
+            lastSuccessMillis.accumulateAndGet(completed, Math::max);
+        }
+        return OptionalLong.of(completed);
+    }
+
+    private void reportIfAhead(long completed) {
         long current = schedule.stamp(System.currentTimeMillis());
-        if (completed - current > Math.max(periodMillis(current), MAX_SLEEP_MILLIS) && completed != reportedAhead) {
+        if (completed - current > MAX_SLEEP_MILLIS
+                && completed != reportedAhead
+                && completed - current > periodMillis(current)) {
             reportedAhead = completed;
             LOG.error(
                     "a periodic task waits for a time that another clock has reached: correct the clocks, and delete the key key={} time={}",
                     name,
                     Instant.ofEpochMilli(completed));
         }
-        return OptionalLong.of(completed);
     }
 }

@@ -4,7 +4,6 @@ import com.google.common.collect.Comparators;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.Lock;
-import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Query;
@@ -32,7 +31,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,7 +56,7 @@ final class QueueConsumer extends Recipe {
 
     final QueueView view;
     final Claims claims;
-    private final MetaStoreClient client;
+    private final WorkQueue queue;
     private final AsyncMetaStoreClient async;
     private final Session session;
     private final QueueKeys keys;
@@ -72,14 +70,14 @@ final class QueueConsumer extends Recipe {
     /** Confined to the consumer's thread. */
     private boolean lastClaimFailed;
 
-    QueueConsumer(MetaStoreClient client, QueueKeys keys, Duration ttl, LongAdder failures) {
-        super(client, keys.prefix());
-        this.client = client;
-        this.async = client.withLockTtl(ttl).async();
-        this.session = Clients.sessionOf(client);
-        this.keys = keys;
+    QueueConsumer(WorkQueue queue) {
+        super(queue.unwrapped, queue.keys.prefix());
+        this.queue = queue;
+        this.async = unwrapped.withLockTtl(queue.ttl).async();
+        this.session = Clients.sessionOf(unwrapped);
+        this.keys = queue.keys;
         this.view = new QueueView(keys);
-        this.claims = new Claims(session, keys, view, ttl, failures);
+        this.claims = new Claims(session, keys, view, queue.ttl);
     }
 
     /** Waits for a job; without a limit if {@code wait} is null. */
@@ -104,9 +102,7 @@ final class QueueConsumer extends Recipe {
             }
             throw interrupted;
         }
-        return withdraw(worker)
-                ? Optional.empty()
-                : Optional.of(new Claim(client, keys, claims, Futures.await(worker)));
+        return withdraw(worker) ? Optional.empty() : Optional.of(new Claim(queue, claims, Futures.await(worker)));
     }
 
     private void poll(CompletableFuture<Claimed> worker, Duration wait)
@@ -181,8 +177,8 @@ final class QueueConsumer extends Recipe {
 
     /** The events may lack large values. */
     private CompletableFuture<Watch> watchFrom(long revision) {
-        Keys queue = session.kv().namespace().prefix(keys.prefix());
-        return Futures.deliver(session.watches().openRecords(queue, revision, this::apply), callbacks);
+        Keys all = session.kv().namespace().prefix(keys.prefix());
+        return Futures.deliver(session.watches().openRecords(all, revision, this::apply), callbacks);
     }
 
     /** The waiting workers outlast an outage, but not a rejection that would be repeated. */

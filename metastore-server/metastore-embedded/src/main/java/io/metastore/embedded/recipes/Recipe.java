@@ -2,8 +2,9 @@ package io.metastore.embedded.recipes;
 
 import static java.util.Objects.requireNonNull;
 
-import com.google.common.util.concurrent.Uninterruptibles;
+import com.google.common.base.Throwables;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
+import io.metastore.embedded.client.ConnectionState;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException;
@@ -16,27 +17,27 @@ import io.metastore.embedded.client.Watch;
 import io.metastore.embedded.internal.Clients;
 import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.calls.Futures;
+import io.metastore.embedded.internal.work.Run;
 import io.metastore.embedded.internal.work.Runs;
+import io.metastore.embedded.internal.work.WorkGroup.Role;
 import io.metastore.internal.concurrent.Backoff;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A background task with one daemon thread, which starts again after every failure until it or its client is closed.
- * Thread-safe. A recipe calls its listener on one thread at a time, and logs the exceptions that it throws.
+ * A background task with one thread, which logs any failure and starts again, until it or its client is closed. Thread-safe. A recipe
+ * calls its listener on one thread at a time, and logs the exceptions that it throws.
  */
 public abstract sealed class Recipe implements AutoCloseable
-        permits LeaderLatch, LeaderObserver, PeriodicTask, PrefixCache, QueueConsumer, Registration {
+        permits LeaderLatch, LeaderObserver, PeriodicTask, PrefixCache, QueueConsumer, Registration, Worker {
     private static final Logger LOG = LoggerFactory.getLogger(Recipe.class);
     private static final Set<Reason> MISCONFIGURED =
             Set.of(Reason.INVALID_REQUEST, Reason.UNAUTHENTICATED, Reason.PERMISSION_DENIED);
@@ -52,12 +53,17 @@ public abstract sealed class Recipe implements AutoCloseable
     /** Runs the tasks that must not block the recipe's own thread. */
     final Executor callbacks;
 
+    /** The library's client behind the application's decorators. */
+    final MetaStoreClient unwrapped;
+
     private final ClientRuntime runtime;
     private final String key;
-    private final Thread thread = new Thread(this::run, "metastore-recipe");
+    private final Thread thread;
     private final CompletableFuture<Void> ready = new CompletableFuture<>();
     private final CompletableFuture<Void> closed = new CompletableFuture<>();
-    private final CountDownLatch closing = new CountDownLatch(1);
+    private final CompletableFuture<Void> closing = new CompletableFuture<>();
+    /** Completes when the application's stop ends the current {@link #announce}. */
+    private volatile CompletableFuture<Void> paused = new CompletableFuture<>();
     /** Closing cancels this instead of interrupting the thread, which may be running a listener. */
     private volatile @Nullable CompletableFuture<?> awaited;
 
@@ -66,7 +72,9 @@ public abstract sealed class Recipe implements AutoCloseable
     private int pageSize = PAGE_SIZE;
 
     Recipe(MetaStoreClient client, String key) {
-        this.runtime = Clients.sessionOf(client).runtime();
+        this.unwrapped = Clients.unwrap(client);
+        this.runtime = Clients.sessionOf(unwrapped).runtime();
+        this.thread = runtime.newThread("metastore-recipe", this::run);
         this.callbacks = runtime::runCallback;
         this.key = requireNonNull(key);
     }
@@ -98,11 +106,7 @@ public abstract sealed class Recipe implements AutoCloseable
     }
 
     final void closeWithin(Duration workLimit) {
-        closing.countDown();
-        CompletableFuture<?> pending = awaited;
-        if (pending != null) {
-            pending.cancel(false);
-        }
+        beginClose();
         finishWork(workLimit);
         if (isOwnThread()) {
             runtime.schedule(LISTENER_GRACE, () -> {
@@ -112,6 +116,19 @@ public abstract sealed class Recipe implements AutoCloseable
             });
         } else {
             awaitRelease();
+        }
+    }
+
+    /** Stops the recipe without waiting. */
+    final void beginClose() {
+        closing.complete(null);
+        cancelWait();
+    }
+
+    private void cancelWait() {
+        CompletableFuture<?> pending = awaited;
+        if (pending != null) {
+            pending.cancel(false);
         }
     }
 
@@ -144,13 +161,69 @@ public abstract sealed class Recipe implements AutoCloseable
         release();
     }
 
+    /** Runs on another thread when the application's stop ends {@link #announce}. Must not block. */
+    void onPause() {}
+
     final boolean isOwnThread() {
         return thread.equals(Thread.currentThread());
     }
 
     final void launch() {
-        thread.setDaemon(true);
         thread.start();
+    }
+
+    /** Like {@link #launch}, for a thread that keeps the JVM running. */
+    final void launchInForeground(String threadName) {
+        thread.setName(threadName);
+        thread.setDaemon(false);
+        launch();
+    }
+
+    /** Returns the admission of this recipe, which follows the application's start and stop. */
+    final Runs joinGroup(Role role) {
+        Runs runs = Runs.of(unwrapped, key, role, Clients.workGroupOf(unwrapped));
+        runs.setLimit(1);
+        var _ = CompletableFuture.anyOf(closing, closed).whenComplete((done, failure) -> runs.close());
+        return runs;
+    }
+
+    /** Returns false if no run may begin within about a second. */
+    final boolean awaitAdmission(Runs runs) {
+        boolean admitted = runs.awaitAdmission();
+        if (!admitted) {
+            requireOpenClient();
+        }
+        return admitted;
+    }
+
+    private void requireOpenClient() {
+        if (unwrapped.connectionState() == ConnectionState.CLOSED) {
+            throw ClientRuntime.closedError();
+        }
+    }
+
+    /** Repeats a step that makes this instance known to others while the application runs, and withdraws when that stops. */
+    final void announce(Runs runs, Runnable step, Runnable withdraw) {
+        if (awaitAdmission(runs)) {
+            runs.tryBegin().ifPresent(run -> announceDuring(run, step, withdraw));
+        }
+    }
+
+    private void announceDuring(Run run, Runnable step, Runnable withdraw) {
+        try (run) {
+            run.markBusy(() -> false);
+            paused = run.whenPaused();
+            var _ = paused.thenRun(() -> {
+                onPause();
+                cancelWait();
+            });
+            repeat(step);
+            if (paused.isDone()) {
+                withdraw.run();
+            }
+        } finally {
+            paused = new CompletableFuture<>();
+        }
     }
 
     final void markReady() {
@@ -168,13 +241,17 @@ public abstract sealed class Recipe implements AutoCloseable
     }
 
     final boolean isClosing() {
-        return closing.getCount() == 0;
+        return closing.isDone();
+    }
+
+    private boolean mustStop() {
+        return isClosing() || paused.isDone();
     }
 
     private void run() {
         try {
             try {
-                repeat();
+                repeat(this::runOnce);
             } finally {
                 release();
             }
@@ -189,38 +266,63 @@ public abstract sealed class Recipe implements AutoCloseable
         }
     }
 
-    private void repeat() {
+    /** Supervises all background work. It throws only for a closed client, or a wrong configuration before {@link #markReady}. */
+    private void repeat(Runnable step) {
         Backoff backoff =
                 new Backoff(MIN_PAUSE, MAX_PAUSE, pause -> pause.multipliedBy(2).plus(MIN_PAUSE));
-        while (!isClosing()) {
+        Class<?> lastFailure = null;
+        while (!mustStop()) {
             try {
-                runOnce();
+                step.run();
                 backoff.reset();
-            } catch (CancellationException byClose) {
-                return;
-            } catch (MetaStoreException failure) {
-                boolean misconfigured = MISCONFIGURED.contains(failure.reason());
-                if (failure.reason() == Reason.CLOSED || (misconfigured && !ready.isDone())) {
+            } catch (Throwable failure) {
+                if (failure instanceof CancellationException && mustStop()) {
+                    return;
+                }
+                Reason reason = failure instanceof MetaStoreException known ? known.reason() : Reason.OTHER;
+                boolean misconfigured = MISCONFIGURED.contains(reason);
+                if (reason == Reason.CLOSED || (misconfigured && isStarting())) {
                     throw failure;
                 }
-                if (backoff.isReset() || misconfigured) {
-                    LOG.warn("{} is retrying key={} error={}", getClass().getSimpleName(), key, failure.getMessage());
+                requireOpenClient();
+                if (backoff.isReset() || misconfigured || failure.getClass() != lastFailure) {
+                    logRetry(failure);
                 }
+                lastFailure = failure.getClass();
                 long pauseMillis = backoff.next().toMillis();
                 pause(misconfigured ? MISCONFIGURED_PAUSE_MILLIS : pauseMillis);
             }
         }
     }
 
-    /** Returns early when the recipe is closed. */
-    final void pause(long millis) {
-        var _ = Uninterruptibles.awaitUninterruptibly(closing, millis, TimeUnit.MILLISECONDS);
+    private void logRetry(Throwable failure) {
+        if (failure instanceof MetaStoreException) {
+            LOG.warn("{} is retrying key={} error={}", getClass().getSimpleName(), key, failure.getMessage());
+        } else {
+            LOG.error("{} is retrying key={}", getClass().getSimpleName(), key, printable(failure));
+        }
     }
 
-    /** Waits for a result. Throws {@link CancellationException} when the recipe is closed. */
+    /** Replaces an exception of the application whose message throws, because that would fail the code that reports it. */
+    static Throwable printable(Throwable failure) {
+        try {
+            var _ = Throwables.getStackTraceAsString(failure);
+            return failure;
+        } catch (Throwable broken) {
+            return new IllegalStateException(
+                    "cannot print a " + failure.getClass().getName(), broken);
+        }
+    }
+
+    /** Returns early when the recipe must stop. */
+    final void pause(long millis) {
+        awaitAtMost(new CompletableFuture<>(), Duration.ofMillis(millis));
+    }
+
+    /** Waits for a result. Throws {@link CancellationException} when the recipe must stop. */
     final <T> T await(CompletableFuture<T> result) {
         awaited = result;
-        if (isClosing()) {
+        if (mustStop()) {
             result.cancel(false);
         }
         try {
@@ -230,10 +332,10 @@ public abstract sealed class Recipe implements AutoCloseable
         }
     }
 
-    /** Returns early when the signal completes or the recipe is closed. */
+    /** Returns early when the signal completes or the recipe must stop. */
     final void awaitAtMost(CompletableFuture<?> signal, Duration limit) {
         awaited = signal;
-        if (!isClosing()) {
+        if (!mustStop()) {
             Futures.awaitQuietly(signal, limit);
         }
     }
@@ -269,7 +371,7 @@ public abstract sealed class Recipe implements AutoCloseable
             listener.run();
             return true;
         } catch (Throwable failure) { // Kotlin and Scala also throw checked exceptions
-            LOG.error("the listener of a {} failed key={}", getClass().getSimpleName(), key, failure);
+            LOG.error("the listener of a {} failed key={}", getClass().getSimpleName(), key, printable(failure));
             return false;
         } finally {
             inListener = false;

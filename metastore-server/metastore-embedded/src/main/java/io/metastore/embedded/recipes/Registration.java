@@ -11,6 +11,8 @@ import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Txn;
 import io.metastore.embedded.client.TxnResult;
+import io.metastore.embedded.internal.work.Runs;
+import io.metastore.embedded.internal.work.WorkGroup.Role;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
@@ -28,6 +30,7 @@ public final class Registration extends Recipe {
 
     private final AsyncMetaStoreClient client;
     private final String key;
+    private final Runs runs;
 
     private final Duration ttl;
     private volatile @Nullable Lease lease;
@@ -55,6 +58,7 @@ public final class Registration extends Recipe {
         this.key = key;
         this.value = value;
         this.ttl = ttl;
+        this.runs = joinGroup(Role.ANNOUNCEMENT);
     }
 
     /** Registers in the background; see {@link #whenReady}. The key outlives a crashed process by {@code ttl}, and by an
@@ -127,6 +131,10 @@ public final class Registration extends Recipe {
 
     @Override
     void runOnce() {
+        announce(runs, this::register, this::revoke);
+    }
+
+    private void register() {
         CompletableFuture<Boolean> signal = new CompletableFuture<>();
         outdated = signal;
         Lease current = liveLease();
@@ -204,6 +212,10 @@ public final class Registration extends Recipe {
     void release() {
         stopped = true;
         rejectUpdate();
+        revoke();
+    }
+
+    private void revoke() {
         Lease current = lease;
         if (current != null) {
             current.close();

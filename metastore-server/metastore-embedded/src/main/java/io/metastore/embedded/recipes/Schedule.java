@@ -8,6 +8,8 @@ import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** When a {@link PeriodicTask} is due. All times are milliseconds since the epoch. */
 sealed interface Schedule {
@@ -38,8 +40,21 @@ sealed interface Schedule {
         }
     }
 
-    /** The times of the application's function. */
-    record Computed(ZoneId zone, Function<ZonedDateTime, @Nullable ZonedDateTime> next) implements Schedule {
+    /** The times of the application's function. Not thread-safe. */
+    final class Computed implements Schedule {
+        private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
+
+        private final ZoneId zone;
+        private final Function<ZonedDateTime, @Nullable ZonedDateTime> next;
+
+        /** Replaces earlier stamps for which the function fails. It stays fixed, or the task would never become due. */
+        private long substitute;
+
+        Computed(ZoneId zone, Function<ZonedDateTime, @Nullable ZonedDateTime> next) {
+            this.zone = zone;
+            this.next = next;
+        }
+
         @Override
         public long stamp(long now) {
             return now;
@@ -47,13 +62,27 @@ sealed interface Schedule {
 
         @Override
         public long dueAfter(long stamp) {
+            try {
+                return call(stamp);
+            } catch (RejectedException failure) {
+                long after = substitute > stamp ? substitute : System.currentTimeMillis();
+                long due = call(after);
+                if (after != substitute) {
+                    LOG.warn("a periodic task counts from the current time error={}", failure.getMessage());
+                    substitute = after;
+                }
+                return due;
+            }
+        }
+
+        private long call(long stamp) {
             ZonedDateTime after = Instant.ofEpochMilli(stamp).atZone(zone);
             long due;
             try {
                 ZonedDateTime time = next.apply(after);
                 due = time == null ? Long.MAX_VALUE : time.toInstant().toEpochMilli();
-            } catch (RuntimeException failure) {
-                throw invalid("fails for " + after + ": " + failure);
+            } catch (Throwable failure) {
+                throw invalid("fails for " + after + ": " + Recipe.printable(failure));
             }
             if (due <= stamp) {
                 throw invalid("must return a time after " + after + ", not " + Instant.ofEpochMilli(due));

@@ -10,21 +10,15 @@ import io.metastore.embedded.client.QueueFullException;
 import io.metastore.embedded.client.RejectedException;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.Clients;
-import io.metastore.embedded.internal.Session;
-import io.metastore.embedded.internal.calls.ClientMetrics;
 import io.metastore.embedded.internal.queue.JobState;
 import io.metastore.embedded.internal.queue.QueueKeys;
 import io.metastore.embedded.internal.transactions.FunctionScope;
 import io.metastore.embedded.internal.transactions.Transactions;
-import io.metastore.embedded.metrics.MetricsSink.Kind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.atomic.LongAdder;
-import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,24 +36,26 @@ public final class WorkQueue implements AutoCloseable {
 
     final QueueKeys keys;
     final DeadLetters letters;
-    final LongAdder failures = new LongAdder();
+    final QueueMeters meters;
     final MetaStoreClient client;
-    private final Duration ttl;
+    final MetaStoreClient unwrapped;
+    final Duration ttl;
 
     /** Written under this. */
     private volatile @Nullable QueueConsumer consumer;
 
     // Guarded by this.
     private final List<Workers> pools = new ArrayList<>();
-    private List<Runnable> meters = List.of();
     private boolean closed;
 
-    private WorkQueue(MetaStoreClient client, QueueKeys keys, Duration ttl) {
+    private WorkQueue(MetaStoreClient client, MetaStoreClient unwrapped, QueueKeys keys, Duration ttl) {
         if (ttl.isNegative() || ttl.isZero()) {
             throw new IllegalArgumentException("the time to live must be positive: " + ttl);
         }
         this.client = client;
+        this.unwrapped = unwrapped;
         this.keys = keys;
+        this.meters = new QueueMeters(Clients.sessionOf(unwrapped), keys.prefix());
         this.letters = new DeadLetters(client, keys);
         this.ttl = ttl;
     }
@@ -71,7 +67,7 @@ public final class WorkQueue implements AutoCloseable {
 
     /** Sets how long the claims of a crashed process last. Those of a live process are renewed, however long a job takes. */
     public static WorkQueue on(MetaStoreClient client, String prefix, Duration ttl) {
-        return new WorkQueue(client, new QueueKeys(Recipe.requireName(prefix)), ttl);
+        return new WorkQueue(client, Clients.unwrap(client), new QueueKeys(Recipe.requireName(prefix)), ttl);
     }
 
     /**
@@ -127,7 +123,7 @@ public final class WorkQueue implements AutoCloseable {
 
     /** Like {@link #add(Transaction, String, String, Duration)}. */
     public boolean add(Transaction tx, String id, byte[] value, Duration delay) {
-        Transactions.requireNamespace(Clients.sessionOf(client).kv().namespace(), tx, "the queue " + keys.prefix());
+        Transactions.requireNamespace(Clients.sessionOf(unwrapped).kv().namespace(), tx, "the queue " + keys.prefix());
         if (tx.get(keys.job(id)).isPresent()) {
             Transactions.markDropsJob(tx);
             return false;
@@ -159,10 +155,11 @@ public final class WorkQueue implements AutoCloseable {
             throw new IllegalArgumentException(
                     "a pool needs 0 or more workers and 1 or more attempts: " + workers + " and " + attempts);
         }
-        Workers started = new Workers(this, workers, attempts, requireNonNull(handler, "handler"));
+        requireNonNull(handler, "handler");
         var _ = consumer();
+        Workers started = new Workers(this, attempts, handler);
         pools.add(started);
-        started.start();
+        started.resize(workers);
         return started;
     }
 
@@ -172,7 +169,7 @@ public final class WorkQueue implements AutoCloseable {
 
     /** Opens the queue of the jobs that have used up their attempts, at this prefix and {@code dead/}. The caller must close it. */
     public WorkQueue deadLetters() {
-        return new WorkQueue(client, keys.deadLetters(), ttl);
+        return new WorkQueue(client, unwrapped, keys.deadLetters(), ttl);
     }
 
     /** Lists the dead letters of one revision, in the order of their IDs. The stream reads them in pages, and needs no closing. */
@@ -181,13 +178,38 @@ public final class WorkQueue implements AutoCloseable {
     }
 
     /**
-     * Moves a dead letter to the end of this queue, as a job without attempts.
+     * Moves a dead letter to the end of this queue, as a job with its first ID and without attempts.
      *
      * @return false if there is no letter with this ID
-     * @throws RejectedException with the reason {@code CONDITION_FAILED} if the queue has a job with this ID. Both stay as they are.
+     * @throws RejectedException with the reason {@code CONDITION_FAILED} if the queue has a job with that job's ID. Both stay as they are.
      */
     public boolean replay(String id) {
         return letters.replay(requireNonNull(id, "id"));
+    }
+
+    /**
+     * Deletes a job or, on the {@link #deadLetters}, a letter. A running handler continues, but cannot complete the job.
+     *
+     * @return false if there is none with this ID
+     */
+    public boolean remove(String id) {
+        String key = keys.job(requireNonNull(id, "id"));
+        return client.transact(tx -> {
+            boolean exists = tx.get(key).isPresent();
+            if (exists) {
+                delete(tx, id);
+            }
+            return exists;
+        });
+    }
+
+    /** Leaves the claim, so that a new job with this ID cannot run beside the old one. */
+    void delete(Transaction tx, String id) {
+        tx.delete(keys.job(id));
+        tx.delete(keys.state(id));
+        if (keys.mayHoldDeadLetters()) {
+            tx.delete(keys.error(id));
+        }
     }
 
     /** Counts the jobs that are not completed, including the claimed and the delayed ones. */
@@ -214,53 +236,16 @@ public final class WorkQueue implements AutoCloseable {
             throw new RejectedException(Reason.CLOSED, "the queue is closed");
         }
         QueueConsumer current = consumer;
-        if (current == null) {
-            meters = addMeters();
-        }
         if (current == null || current.hasStopped()) {
-            current = new QueueConsumer(client, keys, ttl, failures);
+            boolean isFirst = current == null;
+            current = new QueueConsumer(this);
             consumer = current;
             current.launch();
+            if (isFirst) {
+                meters.publish(() -> requireNonNull(consumer));
+            }
         }
         return current;
-    }
-
-    private List<Runnable> addMeters() {
-        return List.of(
-                addMeter(Kind.GAUGE, "jobs", "Jobs that are not completed.", known -> known.view.jobCount()),
-                addMeter(
-                        Kind.GAUGE,
-                        "oldest_job_seconds",
-                        "How long the oldest job has been due, as far as this consumer has seen.",
-                        known -> known.view.oldestAgeMillis() / 1000.0),
-                addMeter(
-                        Kind.GAUGE,
-                        "running_jobs",
-                        "Jobs that this consumer is running.",
-                        known -> known.claims.runningCount()),
-                addMeter(
-                        Kind.COUNTER,
-                        "failures",
-                        "Attempts of this consumer that did not complete their job.",
-                        known -> failures.sum()),
-                addMeter(
-                        Kind.GAUGE,
-                        "dead_letters",
-                        "Jobs in the dead-letter queue.",
-                        known -> known.view.deadLetterCount()));
-    }
-
-    private Runnable addMeter(Kind kind, String name, String description, ToDoubleFunction<QueueConsumer> value) {
-        Session session = Clients.sessionOf(client);
-        ClientMetrics metrics = session.runtime().metrics();
-        if (metrics == null) {
-            return () -> {};
-        }
-        String queue = session.kv().namespace().encode(keys.prefix()).toStringUtf8();
-        return metrics.register(kind, "metastore_queue_" + name, description, Map.of("queue", queue), () -> {
-            QueueConsumer current = consumer;
-            return current == null ? 0 : value.applyAsDouble(current);
-        });
     }
 
     /**
@@ -273,7 +258,7 @@ public final class WorkQueue implements AutoCloseable {
         synchronized (this) {
             closed = true;
             running = List.copyOf(pools);
-            meters.forEach(Runnable::run);
+            meters.remove();
         }
         running.forEach(Workers::stop);
         QueueConsumer current = consumer;

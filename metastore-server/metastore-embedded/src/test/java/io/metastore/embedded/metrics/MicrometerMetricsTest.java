@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.RemoteClient;
 import io.metastore.embedded.recipes.Claim;
+import io.metastore.embedded.recipes.PeriodicTask;
 import io.metastore.embedded.recipes.WorkQueue;
 import io.metastore.embedded.testing.Ports;
 import io.micrometer.core.instrument.FunctionCounter;
@@ -63,10 +64,42 @@ class MicrometerMetricsTest {
                             && queueGauge("oldest_job_seconds") > 0);
                     assertThat(queueGauge("jobs")).isEqualTo(2);
                     running.complete();
+
+                    for (String outcome : List.of("completed", "failed", "dead_letter")) {
+                        assertThat(count("metastore_queue_attempts", "outcome", outcome))
+                                .isOne();
+                        assertThat(count("metastore_queue_attempt_seconds", "outcome", outcome))
+                                .isPositive();
+                    }
                 }
             }
             assertThat(registry.find("metastore_queue_jobs").meters()).isEmpty();
         }
+    }
+
+    @Test
+    void taskPublishesItsLastSuccessAlsoAfterARestart() throws Exception {
+        Duration period = Duration.ofDays(10_000);
+        try (MetaStore store = MetaStore.inMemory().metrics(sink).start()) {
+            long before = System.currentTimeMillis() / 1000;
+            try (PeriodicTask _ = PeriodicTask.start(store.client(), "report", period, () -> {})) {
+                await(() -> lastSuccess() >= before);
+            }
+            assertThat(registry.find("metastore_task_last_success_seconds").meters())
+                    .isEmpty();
+
+            try (PeriodicTask task = PeriodicTask.start(store.client(), "report", period, () -> {})) {
+                task.whenReady().get();
+                assertThat(lastSuccess()).isEqualTo((double) (before - before % period.toSeconds()));
+            }
+        }
+    }
+
+    private double lastSuccess() {
+        return registry.get("metastore_task_last_success_seconds")
+                .tag("task", "report")
+                .gauge()
+                .value();
     }
 
     private double queueGauge(String name) {

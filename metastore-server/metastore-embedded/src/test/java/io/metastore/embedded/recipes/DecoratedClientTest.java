@@ -4,6 +4,7 @@ import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
@@ -15,6 +16,8 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -24,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class DecoratedClientTest {
     @Test
-    void recipesWorkThroughADecoratorThatDoesNotImplementUnwrap() throws Exception {
+    void recipesWorkThroughNestedDecorators() throws Exception {
         try (MetaStore store = MetaStore.inMemory().start()) {
             MetaStoreClient target = store.client().withNamespace("app/");
             MetaStoreClient client = decorate(MetaStoreClient.class, decorate(MetaStoreClient.class, target));
@@ -89,6 +92,47 @@ class DecoratedClientTest {
     }
 
     @Test
+    void decoratorThatDoesNotOverrideUnwrapIsRefused() {
+        try (MetaStore store = MetaStore.inMemory().start()) {
+            MetaStoreClient client = proxy(
+                    MetaStoreClient.class,
+                    (self, method, arguments) -> method.isDefault()
+                            ? InvocationHandler.invokeDefault(self, method, arguments)
+                            : method.invoke(store.client(), arguments));
+
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> WorkQueue.on(client, "q/"))
+                    .withMessageContainingAll(client.getClass().getName(), "delegate.unwrap()");
+        }
+    }
+
+    @Test
+    void decoratorThatFailsIsNotTakenForAMock() {
+        MetaStoreClient broken = proxy(MetaStoreClient.class, (_, _, _) -> {
+            throw new IllegalStateException("the circuit is open");
+        });
+
+        assertThatIllegalStateException().isThrownBy(() -> Counter.on(broken, "n"));
+    }
+
+    @Test
+    void recipeUnwrapsOnceAndStartsNoTransactionOfItsOwn() {
+        try (MetaStore store = MetaStore.inMemory().start()) {
+            List<String> calls = new CopyOnWriteArrayList<>();
+            MetaStoreClient client = proxy(MetaStoreClient.class, (_, method, arguments) -> {
+                calls.add(method.getName());
+                return method.invoke(store.client(), arguments);
+            });
+            Counter counter = Counter.on(client, "n");
+            try (WorkQueue queue = WorkQueue.on(client, "q/")) {
+                client.transact(tx -> queue.add(tx, "" + counter.increment(tx), ""));
+            }
+
+            assertThat(calls).containsExactly("unwrap", "unwrap", "transact");
+        }
+    }
+
+    @Test
     void recipesAcceptAMock() {
         MetaStoreClient lenient = proxy(MetaStoreClient.class, (_, method, _) -> switch (method.getName()) {
             case "count" -> 3L;
@@ -105,9 +149,12 @@ class DecoratedClientTest {
         assertThat(Counter.on(strict, "n").get()).isEqualTo(4);
     }
 
-    /** Like a class that implements only the abstract methods, and also wraps the clients that they return. */
+    /** Like a class that implements {@code unwrap} and the abstract methods, and also wraps the clients that those return. */
     private static <T> T decorate(Class<T> type, T target) {
         return proxy(type, (self, method, arguments) -> {
+            if (method.getName().equals("unwrap")) {
+                return method.invoke(target);
+            }
             if (method.isDefault()) {
                 return InvocationHandler.invokeDefault(self, method, arguments);
             }

@@ -8,9 +8,9 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
-import io.metastore.embedded.client.Query;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.List;
@@ -20,12 +20,15 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Tag("long")
 class PeriodicTaskTest {
@@ -57,7 +60,7 @@ class PeriodicTaskTest {
         closing.join();
 
         assertThat(client.get("report")).isPresent();
-        assertThat(client.scan("report/")).isEmpty();
+        assertThat(isUnlocked(client, "report")).isTrue();
     }
 
     @Test
@@ -120,7 +123,7 @@ class PeriodicTaskTest {
                     }))
                     .limit(2)
                     .toList();
-            await(() -> full.get("cleanup").isPresent() && full.count(Query.prefix("cleanup/")) == 0);
+            await(() -> full.get("cleanup").isPresent() && isUnlocked(full, "cleanup"));
             instances.forEach(PeriodicTask::close);
 
             assertThat(runs).hasValue(1);
@@ -139,15 +142,70 @@ class PeriodicTaskTest {
         long weekAgo = System.currentTimeMillis() - Duration.ofDays(7).toMillis();
         long revision = client.put("report", Long.toString(weekAgo));
         List<PeriodicTask> instances = List.of(startDaily(), startDaily());
-        await(() -> client.get("report").orElseThrow().modRevision() > revision
-                && client.count(Query.prefix("report/")) == 0);
+        await(() -> client.get("report").orElseThrow().modRevision() > revision && isUnlocked(client, "report"));
         instances.forEach(PeriodicTask::close);
 
         assertThat(runs).hasValue(1);
     }
 
+    /** The last run was ten hours ago, and the new schedule is hourly. */
+    @ParameterizedTest(name = "{0}")
+    @CsvSource({
+        "the old schedule is not due yet, 0, 24, 0",
+        "the old schedule has missed a time, 0, 2, 1",
+        "an earlier release has made the last run, -24, 24, 1"
+    })
+    void changedScheduleRunsOnlyForAMissedTime(String scenario, int stampHours, int dueHours, int expectedRuns)
+            throws Exception {
+        Instant last = Instant.now().minus(Duration.ofHours(10));
+        long revision = client.put("report", Long.toString(last.toEpochMilli()));
+        client.put(
+                "report/~due",
+                last.plus(Duration.ofHours(stampHours)).toEpochMilli() + " "
+                        + last.plus(Duration.ofHours(dueHours)).toEpochMilli());
+
+        try (PeriodicTask _ = start(time -> time.plusHours(1))) {
+            await(() -> client.get("report").orElseThrow().modRevision() > revision);
+        }
+
+        assertThat(runs).as(scenario).hasValue(expectedRuns);
+    }
+
+    @Test
+    void keyOfAnEarlierReleaseGetsItsDueTimeBeforeTheScheduleChanges() throws Exception {
+        long stamp = System.currentTimeMillis() - Duration.ofHours(10).toMillis();
+        long revision = client.put("report", Long.toString(stamp));
+        try (PeriodicTask _ = startDaily()) {
+            await(() -> client.get("report/~due").isPresent());
+        }
+        assertThat(client.get("report").orElseThrow().modRevision()).isEqualTo(revision);
+
+        try (PeriodicTask _ = start(time -> time.plusHours(1))) {
+            await(() -> client.get("report").orElseThrow().modRevision() > revision);
+        }
+
+        assertThat(runs).hasValue(0);
+    }
+
+    @Test
+    void functionThatFailsForTheStoredTimeCountsFromNow() throws Exception {
+        client.put("report", "0");
+
+        try (PeriodicTask _ = start(time -> time.getYear() == 1970 ? time : time.plus(Duration.ofMillis(20)))) {
+            await(() -> runs.get() > 0);
+        }
+    }
+
+    private static boolean isUnlocked(MetaStoreClient client, String name) {
+        return client.scan(name + "/").stream().allMatch(entry -> entry.leaseId() == 0);
+    }
+
+    private PeriodicTask start(UnaryOperator<ZonedDateTime> next) {
+        return PeriodicTask.start(client, "report", ZONE, next::apply, runs::incrementAndGet);
+    }
+
     private PeriodicTask startDaily() {
-        return PeriodicTask.start(client, "report", ZONE, last -> last.plusDays(1), runs::incrementAndGet);
+        return start(last -> last.plusDays(1));
     }
 
     @Test
@@ -162,7 +220,7 @@ class PeriodicTaskTest {
                     return runs.get() < 3 ? last.plus(Duration.ofMillis(20)) : null;
                 },
                 runs::incrementAndGet);
-        await(() -> runs.get() == 3 && client.count(Query.prefix("report/")) == 0);
+        await(() -> runs.get() == 3 && isUnlocked(client, "report"));
         task.close();
 
         assertThat(runs).hasValue(3);

@@ -190,7 +190,7 @@ class QueueAndCacheTest {
             }
 
             DeadLetter letter = queue.listDeadLetters().toList().getLast();
-            assertThat(letter.id()).startsWith(id + "-");
+            assertThat(letter.id()).startsWith(id + "~");
             assertThat(letter.valueBytes().length).isEqualTo(bytes - 8);
             assertThat(letter.error()).hasSize(1000);
             assertThat(queue.replay(letter.id())).isTrue();
@@ -235,6 +235,28 @@ class QueueAndCacheTest {
                 await(() -> view.oldestAgeMillis() > 0);
                 assertThat(view.oldestAgeMillis()).isLessThanOrEqualTo(System.currentTimeMillis() - due);
             }
+        }
+    }
+
+    @Test
+    void jobThatWaitsForItsRetryHasNoAge() throws Exception {
+        QueueView view = new QueueView(new QueueKeys("q/"));
+        BlockingQueue<List<WatchEvent>> revisions = new LinkedBlockingQueue<>();
+        try (WorkQueue queue = WorkQueue.on(client, "q/", LONG);
+                Watch _ = client.watchPrefixRevisions("q/", 0, revisions::add)) {
+            queue.add("job");
+            view.apply(revisions.take());
+            await(() -> view.oldestAgeMillis() > 0);
+
+            queue.take().fail(JobState.afterAttempt(1, LONG));
+            List<WatchEvent> events;
+            do {
+                events = revisions.take();
+                view.apply(events);
+            } while (events.stream()
+                    .noneMatch(event -> event.isDelete() && event.key().startsWith("q/claims/")));
+
+            assertThat(view.oldestAgeMillis()).isZero();
         }
     }
 
@@ -342,7 +364,7 @@ class QueueAndCacheTest {
         assertThat(runs).hasValue(0);
 
         crashed.close();
-        await(() -> client.get("report").isPresent() && client.count(Query.prefix("report/")) == 0);
+        await(() -> client.get("report").isPresent() && client.count(Query.range("report/", "report/~")) == 0);
         instances.forEach(PeriodicTask::close);
         assertThat(runs).hasValue(2);
 

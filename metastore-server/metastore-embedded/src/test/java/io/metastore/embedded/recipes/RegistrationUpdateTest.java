@@ -97,9 +97,11 @@ class RegistrationUpdateTest {
             }
             return method.invoke(client.async(), arguments);
         });
-        return proxy(
-                MetaStoreClient.class,
-                (self, method, arguments) -> method.getName().equals("async") ? async : self);
+        return proxy(MetaStoreClient.class, (self, method, arguments) -> switch (method.getName()) {
+            case "async" -> async;
+            case "unwrap" -> client;
+            default -> self;
+        });
     }
 
     private static <T> T proxy(Class<T> type, InvocationHandler handler) {

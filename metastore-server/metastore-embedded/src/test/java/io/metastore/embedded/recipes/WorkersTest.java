@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import io.metastore.embedded.MetaStore;
 import io.metastore.embedded.client.KeyValue;
 import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.client.Op;
 import io.metastore.embedded.client.Query;
 import io.metastore.embedded.internal.queue.JobState;
 import io.metastore.embedded.testing.TestCluster;
@@ -22,6 +23,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("long")
 class WorkersTest {
@@ -124,6 +127,106 @@ class WorkersTest {
     }
 
     @Test
+    void completeWorksOnAnInterruptedThreadAndKeepsItsFlag() throws Exception {
+        queue.add("job");
+        Claim job = queue.take();
+
+        Thread.currentThread().interrupt();
+        boolean completed = job.complete(Op.put("paid", ""));
+
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(completed).isTrue();
+        assertThat(client.get("paid")).isPresent();
+    }
+
+    @Test
+    void workersInheritNothingFromTheThreadThatResizes() throws Exception {
+        InheritableThreadLocal<String> login = new InheritableThreadLocal<>();
+        BlockingQueue<List<Object>> contexts = new LinkedBlockingQueue<>();
+        CountDownLatch running = new CountDownLatch(2);
+        Workers workers = queue.consume(1, job -> {
+            contexts.add(
+                    List.of(String.valueOf(login.get()), Thread.currentThread().getContextClassLoader()));
+            running.countDown();
+            running.await();
+        });
+        Thread.ofPlatform()
+                .start(() -> {
+                    login.set("admin");
+                    Thread.currentThread().setContextClassLoader(ClassLoader.getPlatformClassLoader());
+                    workers.resize(2);
+                })
+                .join();
+        queue.add("a");
+        queue.add("b");
+
+        assertThat(List.of(contexts.take(), contexts.take()))
+                .containsOnly(List.of("null", Thread.currentThread().getContextClassLoader()));
+    }
+
+    /** The other IDs look like those of letters. */
+    @ParameterizedTest
+    @ValueSource(strings = {"42", "42-8", "42~letter~8"})
+    void jobKeepsItsIdAsOneOfSeveralDeadLetters(String id) throws Exception {
+        try (Workers _ = queue.consume(1, job -> {
+            throw JobFailedException.giveUp("declined");
+        })) {
+            for (int i = 0; i < 3; i++) {
+                client.transact(tx -> queue.add(tx, id, ""));
+                await(() -> queue.size() == 0);
+            }
+        }
+        List<DeadLetter> letters = queue.listDeadLetters().toList();
+        assertThat(letters).hasSize(3);
+
+        for (DeadLetter letter : letters.subList(0, 2)) {
+            assertThat(queue.replay(letter.id())).isTrue();
+            Claim job = queue.take();
+            assertThat(job.id()).isEqualTo(id);
+            assertThat(job.complete()).isTrue();
+        }
+        try (WorkQueue dead = queue.deadLetters()) {
+            Claim letter = dead.take();
+            assertThat(letter.id()).isEqualTo(id);
+            assertThat(letter.error()).contains("declined");
+            assertThat(letter.complete()).isTrue();
+        }
+        assertThat(client.scan("q/dead/errors/")).isEmpty();
+    }
+
+    @Test
+    void removeDeletesARunningJobADelayedOneAndALetter() throws Exception {
+        String running = queue.add("running");
+        String delayed = queue.add("delayed", LONG);
+        client.put("q/dead/jobs/1", "");
+        client.put("q/dead/errors/1", "declined");
+
+        try (Claim job = queue.take();
+                WorkQueue dead = queue.deadLetters()) {
+            assertThat(queue.remove("1")).isFalse();
+            assertThat(List.of(queue.remove(running), queue.remove(delayed), dead.remove("1")))
+                    .containsOnly(true);
+            assertThat(job.complete(Op.put("paid", ""))).isFalse();
+        }
+        queue.close();
+
+        await(() -> client.count(Query.prefix("q/")) == 0);
+    }
+
+    @Test
+    void decisionCountsInsideTheExceptionOfAFuture() throws Exception {
+        queue.add("job");
+        queue.consume(
+                1,
+                job -> CompletableFuture.failedFuture(JobFailedException.giveUp(
+                                "status 410", new IllegalStateException("expected by the test")))
+                        .join());
+        await(() -> queue.size() == 0);
+
+        assertThat(queue.listDeadLetters()).map(DeadLetter::getError).containsExactly("status 410");
+    }
+
+    @Test
     void closingDoesNotWaitForACompletionWithoutAQuorum() throws Exception {
         try (TestCluster cluster = TestCluster.start(1)) {
             WorkQueue remote = WorkQueue.on(cluster.client().withTimeout(LONG), "q/", LONG);
@@ -144,7 +247,9 @@ class WorkersTest {
 
     @Test
     void handlerChoosesItsRetryDelayOfUpToADay() throws Exception {
-        List<Duration> delays = List.of(Duration.ofHours(2), Duration.ofSeconds(Long.MAX_VALUE));
+        List<Duration> delays = List.of(Duration.ofHours(2), Duration.ofDays(1));
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> JobFailedException.retryAfter(Duration.ofHours(25), "busy"));
         client.put("q/jobs/0", "");
         client.put("q/jobs/1", "");
         CountDownLatch failed = new CountDownLatch(2);

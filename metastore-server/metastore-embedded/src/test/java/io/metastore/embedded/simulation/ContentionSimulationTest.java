@@ -4,11 +4,13 @@ import static io.metastore.embedded.Checks.assertRejected;
 import static io.metastore.embedded.Checks.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.metastore.api.Reserved;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
+import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
@@ -20,12 +22,14 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -234,6 +238,87 @@ class ContentionSimulationTest {
                 client.transact(tx -> add(tx, "hot", 1));
             }
             assertThat(hasEnded).isTrue();
+        });
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void readerOfKeysDoesNotStarveBehindItsOwnClient(long seed) throws Exception {
+        Random random = new Random(seed);
+        assertReaderCommits(
+                seed,
+                tx -> tx.put("report", tx.getLong("account/0") + tx.getLong("account/1")),
+                tx -> add(tx, "account/" + random.nextInt(2), 1));
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void readerOfAPrefixDoesNotStarveBehindNewKeysOfItsOwnClient(long seed) throws Exception {
+        AtomicInteger orders = new AtomicInteger();
+        assertReaderCommits(
+                seed,
+                tx -> tx.require(
+                        Condition.absent("report/" + tx.getPrefix("order/").size())),
+                tx -> tx.put("order/" + orders.incrementAndGet(), "new"));
+    }
+
+    /** The reader takes so long that some writer would commit during each of its runs. */
+    private void assertReaderCommits(long seed, Consumer<Transaction> read, Consumer<Transaction> write)
+            throws Exception {
+        MetaStoreClient client = clientsAfterFaults(seed, 1).getFirst();
+        AtomicBoolean hasEnded = new AtomicBoolean();
+        AtomicInteger runs = new AtomicInteger();
+        int reports = 5;
+
+        inParallel(CALLERS, caller -> {
+            while (caller > 0 && !hasEnded.get()) {
+                client.transact(tx -> {
+                    write.accept(tx);
+                    return true;
+                });
+                clock.sleep(Duration.ofMillis(10));
+            }
+            try {
+                for (int i = 0; caller == 0 && i < reports; i++) {
+                    client.transact(tx -> {
+                        assertThat(runs.incrementAndGet()).isLessThan(5 * reports);
+                        read.accept(tx);
+                        clock.sleep(Duration.ofMillis(50));
+                        return true;
+                    });
+                }
+            } finally {
+                hasEnded.set(true);
+            }
+        });
+
+        System.out.println("seed " + seed + ", runs of the reader " + runs);
+    }
+
+    /** Each caller loses its first run. In the second, it has its turns and waits until all others have theirs. */
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void readersOfOneSettingStayParallel(long seed) throws Exception {
+        List<MetaStoreClient> clients = clientsAfterFaults(seed, 2);
+        CountDownLatch firstRuns = new CountDownLatch(CALLERS);
+        CountDownLatch secondRuns = new CountDownLatch(CALLERS);
+
+        inParallel(CALLERS, caller -> {
+            AtomicInteger runs = new AtomicInteger();
+            clients.getFirst().transact(tx -> {
+                add(
+                        tx,
+                        "key" + caller,
+                        tx.getLong("rate") + tx.getPrefix("settings/").size());
+                if (runs.incrementAndGet() == 1) {
+                    elsewhere(() -> clients.getLast().transact(rival -> add(rival, "key" + caller, 1)));
+                }
+                CountDownLatch all = runs.get() == 1 ? firstRuns : secondRuns;
+                all.countDown();
+                assertThat(Uninterruptibles.awaitUninterruptibly(all, 1, TimeUnit.MINUTES))
+                        .isTrue();
+                return true;
+            });
         });
     }
 

@@ -41,6 +41,8 @@ public final class ClientRuntime implements AutoCloseable {
     /** Bounds the wait of closing while other revocations succeed; see {@link Revocations}. */
     public static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(5);
 
+    private final ClassLoader application = Thread.currentThread().getContextClassLoader();
+
     /** Runs renewals, retries and timeouts, and never application code. */
     private final CallTimer timer = new CallTimer(daemons("timer"));
     /** Has at most one task for each watch stream, and never runs application code. */
@@ -242,22 +244,23 @@ public final class ClientRuntime implements AutoCloseable {
         }
     }
 
-    static RejectedException closedError() {
+    public static RejectedException closedError() {
         return new RejectedException(Reason.CLOSED, "the client or its member is closed");
     }
 
-    /** The threads inherit nothing from the thread that happens to start them, which can be any caller. */
-    private static ThreadFactory daemons(String role) {
-        ClassLoader application = Thread.currentThread().getContextClassLoader();
-        ThreadFactory factory = Thread.ofPlatform()
+    private ThreadFactory daemons(String role) {
+        return task -> newThread(THREAD_PREFIX + role, task);
+    }
+
+    /** Returns an unstarted daemon. It inherits nothing from the thread that happens to create it, which can be any caller. */
+    public Thread newThread(String name, Runnable task) {
+        Thread thread = Thread.ofPlatform()
                 .daemon()
-                .name(THREAD_PREFIX + role)
+                .name(name)
+                .priority(Thread.NORM_PRIORITY)
                 .inheritInheritableThreadLocals(false)
-                .factory();
-        return task -> {
-            Thread thread = factory.newThread(task);
-            thread.setContextClassLoader(application);
-            return thread;
-        };
+                .unstarted(task);
+        thread.setContextClassLoader(application);
+        return thread;
     }
 }

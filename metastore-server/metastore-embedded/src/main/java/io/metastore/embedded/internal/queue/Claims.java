@@ -25,7 +25,6 @@ import java.util.Set;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -57,7 +56,6 @@ public final class Claims {
     private final Session session;
     private final QueueView view;
     private final Duration ttl;
-    private final LongAdder failures;
     private final Map<Job, Lease> running = new ConcurrentHashMap<>();
     private final Set<CompletableFuture<Void>> returning = ConcurrentHashMap.newKeySet();
     private volatile @Nullable Lease lease;
@@ -74,12 +72,11 @@ public final class Claims {
     /** Follows the number of consumers that claim at the same moment. Confined to the consumer's thread. */
     private int alternatives = 1;
 
-    public Claims(Session session, QueueKeys keys, QueueView view, Duration ttl, LongAdder failures) {
+    public Claims(Session session, QueueKeys keys, QueueView view, Duration ttl) {
         this.keys = keys;
         this.session = session;
         this.view = view;
         this.ttl = ttl;
-        this.failures = failures;
     }
 
     /**
@@ -221,7 +218,6 @@ public final class Claims {
 
     /** Returns a job whose attempt has failed, to the end of the queue. */
     public void onFailed(Claimed claim, JobState next) {
-        failures.increment();
         giveBack(claim.job(), claim.lease(), Op.put(keys.state(claim.job().id()), next.format()));
         onEnded(claim);
     }

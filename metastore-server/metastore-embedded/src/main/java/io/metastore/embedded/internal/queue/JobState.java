@@ -12,6 +12,8 @@ import java.util.regex.Pattern;
  * @param notBeforeMillis since the epoch, by the clock of the process that wrote it
  */
 public record JobState(int attempts, long notBeforeMillis) {
+    public static final Duration MAX_CHOSEN_DELAY = Duration.ofDays(1);
+
     static final JobState NEW = new JobState(0, 0);
 
     private static final Pattern FORMAT = Pattern.compile("(\\d{1,9}) (\\d{1,18})");
@@ -19,7 +21,6 @@ public record JobState(int attempts, long notBeforeMillis) {
     private static final long NO_SPACE_DELAY_MILLIS = 10_000;
     private static final int DELAY_GROWTH = 3;
     private static final long MAX_DELAY_MILLIS = TimeUnit.MINUTES.toMillis(10);
-    private static final long MAX_CHOSEN_DELAY_MILLIS = TimeUnit.DAYS.toMillis(1);
 
     /** A value that an operator has mistyped must not hold the job back. */
     public static JobState parse(String text) {
@@ -41,8 +42,7 @@ public record JobState(int attempts, long notBeforeMillis) {
 
     /** The state if this attempt fails now, and its handler has chosen the delay. */
     public static JobState afterAttempt(int attempt, Duration delay) {
-        long millis = Math.clamp(TimeUnit.MILLISECONDS.convert(delay), 0, MAX_CHOSEN_DELAY_MILLIS);
-        return new JobState(attempt, System.currentTimeMillis() + millis);
+        return new JobState(attempt, System.currentTimeMillis() + Math.max(0, TimeUnit.MILLISECONDS.convert(delay)));
     }
 
     /** The state if a full store has failed this attempt, which then does not count. */
@@ -55,7 +55,7 @@ public record JobState(int attempts, long notBeforeMillis) {
         return attempts == 0
                 ? this
                 : new JobState(
-                        attempts, Math.min(notBeforeMillis, System.currentTimeMillis() + MAX_CHOSEN_DELAY_MILLIS));
+                        attempts, Math.min(notBeforeMillis, System.currentTimeMillis() + MAX_CHOSEN_DELAY.toMillis()));
     }
 
     /** Random, so that the jobs of a crashed process do not stay together with the one that crashes it. */

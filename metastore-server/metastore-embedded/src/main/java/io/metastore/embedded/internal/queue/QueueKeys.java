@@ -1,5 +1,7 @@
 package io.metastore.embedded.internal.queue;
 
+import java.util.regex.Pattern;
+
 /**
  * The keys of a work queue.
  *
@@ -7,6 +9,11 @@ package io.metastore.embedded.internal.queue;
  */
 public record QueueKeys(String prefix, boolean holdsDeadLetters) {
     private static final String DEAD = "dead/";
+
+    /** Makes the ID of a dead letter unique. A job's own ID that ends like this gets a second suffix. */
+    private static final String SUFFIX = "~letter~";
+
+    private static final Pattern LAST_SUFFIX = Pattern.compile(SUFFIX + "\\d+\\z");
 
     public QueueKeys(String prefix) {
         this(prefix, false);
@@ -38,6 +45,16 @@ public record QueueKeys(String prefix, boolean holdsDeadLetters) {
     /** An application can open dead letters by their prefix, but can also have an ordinary queue such as {@code undead/}. */
     public boolean mayHoldDeadLetters() {
         return prefix.endsWith(DEAD);
+    }
+
+    /** Returns an ID for a letter of this job. The number sets it apart from the job's other letters. */
+    public static String letterId(String jobId, long number) {
+        return jobId + SUFFIX + number;
+    }
+
+    /** Returns the ID of a dead letter's job. */
+    public static String jobIdOf(String letterId) {
+        return LAST_SUFFIX.matcher(letterId).replaceFirst("");
     }
 
     /** Only a dead letter has this key. */

@@ -35,7 +35,7 @@ public final class QueueView {
         final String id;
         long jobRevision;
 
-        /** When this consumer first saw the job, or the end of its initial delay if that is later. The store records no times. */
+        /** When this consumer first saw the job, or the end of its last delay if that is later. The store records no times. */
         long dueMillis;
 
         long stateRevision;
@@ -56,14 +56,11 @@ public final class QueueView {
             return stateRevision >= jobRevision ? storedState : JobState.NEW;
         }
 
-        /** Only a job's first state has its initial delay. Any later change, such as a claim, shows that the job was due by then. */
+        /** A new state, such as that of a claim, ends any earlier delay. */
         void setState(long written, JobState stored) {
-            boolean isFirst = stateRevision < jobRevision || stateRevision == written;
             stateRevision = written;
             storedState = stored;
-            dueMillis = isFirst && state().attempts() == 0
-                    ? Math.max(dueMillis, state().notBeforeMillis())
-                    : Math.min(dueMillis, System.currentTimeMillis());
+            dueMillis = Math.min(dueMillis, System.currentTimeMillis());
         }
 
         /** A job goes to the end whenever it is added again, claimed or returned. */
@@ -119,7 +116,7 @@ public final class QueueView {
         listing.forEach(entry -> apply(entry.key(), entry));
         slots.forEach((id, slot) -> {
             Slot known = before.getOrDefault(id, slot);
-            if (known.jobRevision == slot.jobRevision) {
+            if (known.place() == slot.place()) {
                 slot.dueMillis = Math.min(known.dueMillis, slot.dueMillis);
             }
         });
@@ -194,6 +191,7 @@ public final class QueueView {
         }
         var _ = isOrphan(slot) ? orphans.add(id) : orphans.remove(id);
         if (slot.jobRevision != 0 && slot.claimLease == 0) {
+            slot.dueMillis = Math.max(slot.dueMillis, slot.state().notBeforeMillis());
             if (slot.state().notBeforeMillis() > System.currentTimeMillis()) {
                 delayed.add(slot);
             } else {

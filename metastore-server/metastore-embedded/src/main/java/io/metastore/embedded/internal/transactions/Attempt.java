@@ -10,7 +10,6 @@ import io.metastore.api.rpc.RequestOp;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.embedded.client.Condition;
 import io.metastore.embedded.client.KeyValue;
-import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.Op;
@@ -43,7 +42,6 @@ final class Attempt implements Transaction {
     /** A request of this size is assumed to fit any server's limit, so that small ones need no padding. */
     private static final int ALWAYS_ACCEPTED_BYTES = 12 * 1024;
 
-    final MetaStoreClient client;
     private final KvCalls kv;
     private final Map<String, Optional<KeyValue>> reads = new HashMap<>();
     private final Set<String> prefixes = new HashSet<>();
@@ -67,8 +65,7 @@ final class Attempt implements Transaction {
     private ByteString paddedKey = ByteString.EMPTY;
 
     /** @param revision 0 for the latest */
-    Attempt(MetaStoreClient client, KvCalls kv, long revision) {
-        this.client = client;
+    Attempt(KvCalls kv, long revision) {
         this.kv = kv;
         this.revision = revision;
     }
@@ -207,7 +204,7 @@ final class Attempt implements Transaction {
         if (later == revision) {
             return true;
         }
-        Attempt repeated = new Attempt(client, kv, later);
+        Attempt repeated = new Attempt(kv, later);
         prefixes.forEach(repeated::getPrefix);
         reads.keySet().forEach(repeated::get);
         return repeated.reads.equals(reads);
@@ -279,11 +276,17 @@ final class Attempt implements Transaction {
         return writes.values().stream().anyMatch(Optional::isPresent);
     }
 
-    /** The stored keys, sorted. */
     List<ByteString> writtenKeys() {
-        return writes.keySet().stream()
-                .map(kv.namespace()::encode)
-                .sorted(ByteString.unsignedLexicographicalComparator())
+        return writes.keySet().stream().map(kv.namespace()::encode).toList();
+    }
+
+    List<ByteString> readKeys() {
+        return reads.keySet().stream().map(kv.namespace()::encode).toList();
+    }
+
+    List<ByteString> readPrefixes() {
+        return prefixes.stream()
+                .map(prefix -> kv.namespace().child(prefix).root())
                 .toList();
     }
 

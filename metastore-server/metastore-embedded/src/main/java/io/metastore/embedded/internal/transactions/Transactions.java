@@ -5,40 +5,48 @@ import static io.metastore.embedded.internal.transactions.FunctionScope.attemptO
 import com.google.common.cache.CacheBuilder;
 import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
 import com.google.protobuf.ByteString;
-import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.Transaction;
 import io.metastore.embedded.internal.calls.ClientRuntime;
 import io.metastore.embedded.internal.keys.KvCalls;
 import io.metastore.embedded.internal.keys.Namespace;
 import io.metastore.embedded.internal.leases.Leases;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** The state that the transactions of one login share. Thread-safe. */
 public final class Transactions {
-    /** The right to write a key before the other transactions of this client. */
+    /** The right to commit before the transactions of this client that conflict on a key or prefix. Readers share it. */
     static final class Turn {
-        final ReentrantLock lock = new ReentrantLock(true);
+        final ReentrantReadWriteLock lock = new ReentrantReadWriteLock(true);
 
         /** Since when the holder has had all its turns. Null while it waits for another, or there is no holder. */
         volatile @Nullable Long inUseNanos;
+
+        boolean isTaken() {
+            return lock.isWriteLocked() || lock.getReadLockCount() > 0 || lock.hasQueuedThreads();
+        }
     }
 
     final CommitMarkers markers;
 
-    /** After a conflict, transactions that write the same key take turns. Otherwise all but one would fail each time. */
+    /** After a conflict, transactions that use the same key take turns. Otherwise all but one would fail each time. */
     final LoadingCache<ByteString, Turn> turns =
             CacheBuilder.newBuilder().weakValues().build(CacheLoader.from(Turn::new));
+
+    /** The prefixes whose turn a reader holds or awaits. A write below one needs that turn too, because its key can be new. */
+    final Multiset<ByteString> readPrefixes = ConcurrentHashMultiset.create();
 
     /** When the holder of any turn last committed. A holder can be waiting for another turn, so each waiter depends on all of them. */
     volatile long progressNanos;
 
-    /** A transaction that runs alone has lost to another client, so a turn would not help it. */
-    final AtomicInteger running = new AtomicInteger();
+    // A run that has overlapped no other transaction has lost to another client, so a turn would not help it.
+    final AtomicLong started = new AtomicLong();
+    final AtomicLong finished = new AtomicLong();
 
     // Until these values of System.nanoTime, transactions that add a job, or have any put, are refused without a
     // request.
@@ -50,18 +58,13 @@ public final class Transactions {
         this.progressNanos = runtime.nanoTime();
     }
 
-    public <T extends @Nullable Object> T run(MetaStoreClient client, KvCalls kv, Function<Transaction, T> function) {
-        running.incrementAndGet();
+    public <T extends @Nullable Object> T run(KvCalls kv, Function<Transaction, T> function) {
+        started.incrementAndGet();
         try {
-            return new Transactor(this, client, kv).run(function);
+            return new Transactor(this, kv).run(function);
         } finally {
-            running.decrementAndGet();
+            finished.incrementAndGet();
         }
-    }
-
-    /** Returns the client that runs a transaction. Empty for a mock. */
-    public static Optional<MetaStoreClient> clientOf(Transaction tx) {
-        return attemptOf(tx).map(attempt -> attempt.client);
     }
 
     /** Rejects a transaction in which the keys of a recipe would be other keys than in its own namespace. */

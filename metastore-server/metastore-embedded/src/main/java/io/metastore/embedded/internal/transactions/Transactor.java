@@ -9,7 +9,6 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
-import io.metastore.embedded.client.MetaStoreClient;
 import io.metastore.embedded.client.MetaStoreException.Reason;
 import io.metastore.embedded.client.OutcomeUnknownException;
 import io.metastore.embedded.client.QueueFullException;
@@ -22,12 +21,16 @@ import io.metastore.embedded.internal.calls.Futures;
 import io.metastore.embedded.internal.keys.KvCalls;
 import io.metastore.embedded.internal.transactions.Transactions.Turn;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Runs a transaction's function until its writes are committed on the reads that it made. One call uses one instance. */
@@ -50,10 +53,13 @@ final class Transactor {
     private static final Duration NO_SPACE_MEMORY = Duration.ofSeconds(1);
 
     private final Transactions shared;
-    private final MetaStoreClient client;
     private final KvCalls caller;
     private final long timeoutNanos;
-    private final List<Turn> turns = new ArrayList<>();
+    /** The turns that this transaction holds, each with its read or write lock. */
+    private final Map<Turn, Lock> turns = new HashMap<>();
+
+    /** This transaction's share of {@link Transactions#readPrefixes}. */
+    private List<ByteString> readPrefixes = List.of();
 
     /** The start of the first request that failed or met a conflict. The timeout counts from there. */
     private @Nullable Long troubleNanos;
@@ -67,9 +73,8 @@ final class Transactor {
     /** How many writes the store applied between the reads of the last run and its commit. */
     private long writesAhead;
 
-    Transactor(Transactions shared, MetaStoreClient client, KvCalls caller) {
+    Transactor(Transactions shared, KvCalls caller) {
         this.shared = shared;
-        this.client = client;
         this.caller = caller;
         this.timeoutNanos = TimeUnit.NANOSECONDS.convert(caller.rpc().timeout());
     }
@@ -81,7 +86,8 @@ final class Transactor {
                         ? caller
                         : caller.via(caller.rpc()
                                 .withTimeout(Duration.ofNanos(Math.max(nanosLeft(), timeoutNanos / TIMEOUT_SLICES))));
-                Attempt attempt = new Attempt(client, kv, 0);
+                long finishedBefore = shared.finished.get();
+                Attempt attempt = new Attempt(kv, 0);
                 T result;
                 try {
                     result = FunctionScope.run(attempt, () -> function.apply(attempt));
@@ -91,7 +97,7 @@ final class Transactor {
                     }
                     continue;
                 }
-                if (finish(attempt) && commit(kv, attempt)) {
+                if (finish(attempt) && commit(kv, attempt, finishedBefore)) {
                     if (!turns.isEmpty()) {
                         shared.progressNanos = now();
                     }
@@ -111,7 +117,7 @@ final class Transactor {
     }
 
     /** Returns false if the function must run again. */
-    private boolean commit(KvCalls kv, Attempt attempt) {
+    private boolean commit(KvCalls kv, Attempt attempt, long finishedBefore) {
         long start = now();
         try {
             if (attempt.writtenKeys().isEmpty() ? confirm(kv, attempt) : write(kv, attempt)) {
@@ -122,7 +128,7 @@ final class Transactor {
             return false;
         }
         requireTime(start, conflicts());
-        if (turns.isEmpty() && !attempt.writtenKeys().isEmpty() && shared.running.get() > 1) {
+        if (turns.isEmpty() && shared.started.get() - finishedBefore > 1) {
             awaitTurns(attempt);
         } else {
             backOff(now() - start);
@@ -151,8 +157,8 @@ final class Transactor {
 
     private boolean write(KvCalls kv, Attempt attempt) {
         FunctionScope.requireOutside("a nested transaction", "the outer transaction's tx");
-        if (turns.isEmpty() && attempt.revision() != 0 && isAnyTurnTaken(attempt)) {
-            return false; // the holder is about to change the key, and must not be overtaken
+        if (turns.isEmpty() && isAnyTurnTaken(attempt)) {
+            return false; // the holder depends on the key, and must not be overtaken
         }
         long refusedUntil = attempt.addsJob ? shared.queueFullUntilNanos : shared.storeFullUntilNanos;
         if (attempt.hasPut() && refusedUntil - System.nanoTime() > 0) {
@@ -282,9 +288,16 @@ final class Transactor {
     }
 
     private boolean isAnyTurnTaken(Attempt attempt) {
-        return attempt.writtenKeys().stream()
-                .map(shared.turns::getIfPresent)
-                .anyMatch(turn -> turn != null && (turn.lock.isLocked() || turn.lock.hasQueuedThreads()));
+        return writeTurns(attempt).map(shared.turns::getIfPresent).anyMatch(turn -> turn != null && turn.isTaken());
+    }
+
+    /** Returns the written keys, and the contended prefixes above them. */
+    private Stream<ByteString> writeTurns(Attempt attempt) {
+        List<ByteString> written = attempt.writtenKeys();
+        return Stream.concat(
+                written.stream(),
+                shared.readPrefixes.elementSet().stream()
+                        .filter(prefix -> written.stream().anyMatch(key -> key.startsWith(prefix))));
     }
 
     /**
@@ -292,14 +305,20 @@ final class Transactor {
      * runs on, or a transaction that keeps losing would never give up.
      */
     private void awaitTurns(Attempt attempt) {
+        readPrefixes = attempt.readPrefixes();
+        shared.readPrefixes.addAll(readPrefixes);
+        Map<ByteString, Boolean> isWritten = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+        Stream.concat(readPrefixes.stream(), attempt.readKeys().stream()).forEach(key -> isWritten.put(key, false));
+        writeTurns(attempt).forEach(key -> isWritten.put(key, true));
         try {
-            for (ByteString key : attempt.writtenKeys()) {
-                Turn turn = shared.turns.getUnchecked(key);
+            for (Map.Entry<ByteString, Boolean> key : isWritten.entrySet()) {
+                Turn turn = shared.turns.getUnchecked(key.getKey());
+                Lock lock = key.getValue() ? turn.lock.writeLock() : turn.lock.readLock();
                 boolean taken;
                 do {
-                    taken = turn.lock.tryLock(nanosLeft(), TimeUnit.NANOSECONDS);
+                    taken = lock.tryLock(nanosLeft(), TimeUnit.NANOSECONDS);
                     if (taken) {
-                        turns.add(turn);
+                        turns.put(turn, lock);
                     }
                     long progress = lastProgressFor(turn);
                     if (firstLossNanos == null && progress - requireNonNull(troubleNanos) > 0) {
@@ -308,7 +327,7 @@ final class Transactor {
                     requireTime(progress, conflicts());
                 } while (!taken);
             }
-            turns.forEach(turn -> turn.inUseNanos = now());
+            turns.keySet().forEach(turn -> turn.inUseNanos = now());
         } catch (InterruptedException interrupted) {
             throw Errors.withoutEffect(Futures.interrupted(interrupted));
         }
@@ -322,10 +341,14 @@ final class Transactor {
     }
 
     private void releaseTurns() {
-        for (Turn turn : turns) {
-            turn.inUseNanos = null;
-            turn.lock.unlock();
-        }
+        turns.forEach((turn, lock) -> {
+            if (turn.lock.getReadLockCount() <= 1) {
+                turn.inUseNanos = null;
+            }
+            lock.unlock();
+        });
         turns.clear();
+        readPrefixes.forEach(shared.readPrefixes::remove);
+        readPrefixes = List.of();
     }
 }

@@ -4,6 +4,7 @@ import io.metastore.embedded.client.ConnectionState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -13,12 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One job or one run of a periodic task, on the thread that has begun it. It is idle until {@link #markBusy}. No interrupt for this
- * run reaches the thread's next one. Thread-safe.
+ * A job, a run of a periodic task, or the time in which a latch or registration is active, on the thread that has begun it. It is idle
+ * until {@link #markBusy}. No interrupt for this run reaches the thread's next one. Thread-safe.
  */
 public final class Run implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Run.class);
-    private static final ThreadLocal<Run> CURRENT = new ThreadLocal<>();
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
 
     /** Lets an interrupted run return its job or release its lock. */
@@ -30,6 +30,7 @@ public final class Run implements AutoCloseable {
     private final Runs owner;
     private final Thread thread = Thread.currentThread();
     private final CountDownLatch finished = new CountDownLatch(1);
+    private final CompletableFuture<Void> paused = new CompletableFuture<>();
 
     // Guarded by this.
     private boolean idle = true;
@@ -39,12 +40,11 @@ public final class Run implements AutoCloseable {
 
     Run(Runs owner) {
         this.owner = owner;
-        CURRENT.set(this);
     }
 
-    /** Whether the calling thread is running a job or a periodic task. */
-    public static boolean isInProgressHere() {
-        return CURRENT.get() != null;
+    /** Completes when the group stops. Dependent stages must not block. */
+    public CompletableFuture<Void> whenPaused() {
+        return paused;
     }
 
     /** From now on, a stop waits for this run. {@code isRecording} is true while the run only writes its result to the store. */
@@ -68,7 +68,6 @@ public final class Run implements AutoCloseable {
             finished.countDown();
             var _ = Thread.interrupted(); // the application may have left the flag set
         }
-        CURRENT.remove();
         owner.onFinished(this);
     }
 
@@ -128,7 +127,7 @@ public final class Run implements AutoCloseable {
 
     private synchronized void interrupt(String reason) {
         if (finished.getCount() > 0 && interruptNanos == null) {
-            LOG.warn("interrupting a job or periodic task key={} because={}", owner.key, reason);
+            LOG.warn("interrupting a job, task or listener key={} because={}", owner.key, reason);
             interruptNanos = System.nanoTime();
             thread.interrupt();
         }

@@ -1,6 +1,7 @@
 package io.metastore.embedded.internal.work;
 
 import io.metastore.embedded.client.MetaStoreClient;
+import io.metastore.embedded.internal.work.WorkGroup.Role;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
@@ -9,7 +10,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Admits the {@link Run}s of one pool of workers or one periodic task: up to a limit, and none while its group is stopped. Thread-safe. */
+/** Admits the {@link Run}s of one recipe or pool of workers: up to a limit, and none while its group is stopped. Thread-safe. */
 public final class Runs {
     public static final Duration NO_TIME_LIMIT = ChronoUnit.FOREVER.getDuration();
 
@@ -18,6 +19,7 @@ public final class Runs {
 
     final MetaStoreClient client;
     final String key;
+    final Role role;
     private final @Nullable WorkGroup group;
 
     // Guarded by this.
@@ -26,15 +28,16 @@ public final class Runs {
     private boolean paused;
     private boolean closed;
 
-    private Runs(MetaStoreClient client, String key, @Nullable WorkGroup group) {
+    private Runs(MetaStoreClient client, String key, Role role, @Nullable WorkGroup group) {
         this.client = client;
         this.key = key;
+        this.role = role;
         this.group = group;
     }
 
-    /** The limit starts at zero. {@code key} names the queue or task in the log. */
-    public static Runs of(MetaStoreClient client, String key, @Nullable WorkGroup group) {
-        Runs runs = new Runs(client, key, group);
+    /** The limit starts at zero. {@code key} names the recipe in the log. */
+    public static Runs of(MetaStoreClient client, String key, Role role, @Nullable WorkGroup group) {
+        Runs runs = new Runs(client, key, role, group);
         if (group != null) {
             group.add(runs);
         }
@@ -84,6 +87,9 @@ public final class Runs {
 
     synchronized void setPaused(boolean paused) {
         this.paused = paused;
+        if (paused) {
+            running.forEach(run -> run.whenPaused().complete(null));
+        }
         onChange();
     }
 

@@ -1,4 +1,4 @@
-/** The life cycle that workers and periodic tasks share. Start with {@code Runs}. */
+/** The life cycle that workers, periodic tasks, latches and registrations share. Start with {@code Runs}. */
 @NullMarked
 package io.metastore.embedded.internal.work;
 

@@ -134,6 +134,9 @@ public final class Pem {
         if (lists.isEmpty() || lists.size() < begun) {
             throw new CRLException("the file has no revocation list, or an incomplete one");
         }
+        if (begun > 0 && textOf(file).contains("\0")) {
+            throw new CRLException("the file mixes PEM and DER: convert all lists to one form");
+        }
         return lists;
     }
 

@@ -33,15 +33,20 @@ final class SecurityFlags {
 
     /** @param plaintextOnly whether the member has client or metrics URLs, and none of them uses TLS */
     static void checkClients(TypedOptions typed, boolean plaintextOnly) {
+        // A standby also checks its source against the revocation lists.
+        List<Flag> restrictions = CLIENT_RESTRICTIONS.stream()
+                .filter(flag -> flag != Flag.CLIENT_CRL_FILE
+                        || typed.options().get(Flag.STANDBY_OF).isEmpty())
+                .toList();
         if (plaintextOnly) {
             refuse(
                     typed,
-                    Stream.concat(CLIENT_CERTIFICATE.stream(), CLIENT_RESTRICTIONS.stream())
+                    Stream.concat(CLIENT_CERTIFICATE.stream(), restrictions.stream())
                             .toList(),
                     "has no effect, because no client URL uses TLS: use https in --listen-client-urls");
         }
         if (typed.options().get(Flag.TRUSTED_CA_FILE).isEmpty()) {
-            refuse(typed, CLIENT_RESTRICTIONS, "requires --trusted-ca-file, which verifies client certificates");
+            refuse(typed, restrictions, "requires --trusted-ca-file, which verifies client certificates");
         }
     }
 

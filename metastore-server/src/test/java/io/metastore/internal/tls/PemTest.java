@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.primitives.Bytes;
 import io.metastore.server.internal.net.tls.TestCa;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,6 +56,14 @@ class PemTest {
         assertThatThrownBy(() -> Pem.revocationLists(bytes(list + list.substring(0, 60))))
                 .hasMessageContaining("incomplete");
         assertThatThrownBy(() -> Pem.revocationLists(new byte[0])).hasMessageContaining("no revocation list");
+    }
+
+    @Test
+    void fileThatMixesDerAndPemListsIsRefused() throws Exception {
+        String pem = "\n" + listOf(new TestCa(directory, "ca"));
+        byte[] mixed = Bytes.concat(Files.readAllBytes(directory.resolve("list")), bytes(pem));
+
+        assertThatThrownBy(() -> Pem.revocationLists(mixed)).hasMessageContaining("mixes PEM and DER");
     }
 
     private String listOf(TestCa ca) throws Exception {

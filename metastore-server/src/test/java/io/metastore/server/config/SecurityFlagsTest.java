@@ -46,6 +46,7 @@ class SecurityFlagsTest {
                 "--client-cert-auth=false --peer-client-cert-auth=false --auto-tls=false --trusted-ca-file= --bcrypt-cost=0",
                 "--listen-client-urls=http://127.0.0.1:1,https://127.0.0.1:2 --advertise-client-urls=https://a:2 CERT --trusted-ca-file=ca --client-cert-auth",
                 "--listen-metrics-urls=https://127.0.0.1:1 CERT",
+                "--standby-of=https://127.0.0.1:1 --client-crl-file=crl",
                 "PEER --peer-trusted-ca-file=ca --peer-client-cert-auth",
                 "PEER --peer-auto-tls --peer-trusted-ca-file=ca --peer-client-cert-auth",
                 "--peer-auto-tls --peer-client-cert-auth=false",

@@ -9,6 +9,7 @@ import io.metastore.internal.tls.TlsFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
 import java.security.cert.CRLException;
 import java.security.cert.CertificateException;
 import java.security.cert.X509CRL;
@@ -18,8 +19,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The revocation lists of one file. Each revokes only certificates of its own issuer. The operator vouches for the file, so the
- * signature and the dates of a list do not matter. Thread-safe.
+ * The revocation lists of one file. Each revokes only certificates of its own issuer. The operator vouches for the file, so a
+ * list applies even if it has expired, or if its signer is unknown. Thread-safe.
  *
  * <p>A revoked CA takes the certificates below it along, even those in the CA file. Only a valid path without a revoked
  * certificate, as through a cross-signed CA, keeps them trusted.
@@ -62,7 +63,8 @@ final class RevocationList {
         List<X509Certificate> known =
                 Stream.concat(Stream.of(chain), cas.stream()).distinct().toList();
         List<X509Certificate> revoked = known.stream()
-                .filter(each -> lists.stream().anyMatch(list -> list.isRevoked(each)) && isUnder(chain[0], each, known))
+                .filter(each ->
+                        lists.stream().anyMatch(list -> revokes(list, each, known)) && isUnder(chain[0], each, known))
                 .toList();
         if (!revoked.isEmpty() && (revoked.contains(chain[0]) || !verifiesWithout(revoked, known, cas))) {
             X509Certificate first = revoked.getFirst();
@@ -71,6 +73,30 @@ final class RevocationList {
                             first.getSerialNumber().toString(16),
                             first.getSubjectX500Principal(),
                             first.getIssuerX500Principal()));
+        }
+    }
+
+    /**
+     * The CA that has signed a list is its issuer, because two CAs can share a name, and tools can reorder the attributes of one.
+     * Only if that CA is unknown do the names decide.
+     */
+    private static boolean revokes(X509CRL list, X509Certificate certificate, List<X509Certificate> known) {
+        if (list.getRevokedCertificate(certificate.getSerialNumber()) == null) {
+            return list.isRevoked(certificate); // an indirect list has entries of other issuers
+        }
+        List<X509Certificate> signers =
+                known.stream().filter(ca -> hasSigned(ca, list)).toList();
+        return signers.isEmpty()
+                ? list.isRevoked(certificate)
+                : signers.stream().anyMatch(ca -> ChainVerifier.isSignedBy(certificate, ca));
+    }
+
+    private static boolean hasSigned(X509Certificate ca, X509CRL list) {
+        try {
+            list.verify(ca.getPublicKey());
+            return true;
+        } catch (GeneralSecurityException otherSigner) {
+            return false;
         }
     }
 

@@ -144,7 +144,12 @@ public final class TestCa {
 
     /** Writes a CRL that revokes the given certificates. */
     public void revoke(Path list, Issued... revoked) {
-        X509v2CRLBuilder builder = new X509v2CRLBuilder(new X500Name(name), new Date());
+        revokeAs(name, list, revoked);
+    }
+
+    /** Signs the CRL with this CA's key, but names the given issuer in it. */
+    void revokeAs(String issuer, Path list, Issued... revoked) {
+        X509v2CRLBuilder builder = new X509v2CRLBuilder(new X500Name(issuer), new Date());
         for (Issued one : revoked) {
             builder.addCRLEntry(one.serial(), new Date(), CRLReason.keyCompromise);
         }

@@ -30,7 +30,8 @@ public final class Options {
     private static final Set<String> NO_SETTINGS =
             Set.of(Flag.VERSION.environmentName(), Flag.PRINT_CONFIG.environmentName());
 
-    private static final Pattern PATH_FLAG = Pattern.compile(".*-(dir|file)|audit-log|standby-(cacert|cert|key)");
+    private static final Pattern PATH_FLAG =
+            Pattern.compile(".*-(dir|file)|audit-log|log-outputs|standby-(cacert|cert|key)");
     private static final String LINE_BREAK = " has a line break or a carriage return, as from a file with Windows line"
             + " ends or a folded YAML value. Remove it, and rename any directory that already has data under that name";
 

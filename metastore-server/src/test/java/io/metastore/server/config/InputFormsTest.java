@@ -96,7 +96,17 @@ class InputFormsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"DATA_DIR", "WAL_DIR", "BACKUP_DIR", "AUDIT_LOG", "PEER_SECRET_FILE", "STANDBY_KEY", "NAME"})
+    @EnumSource(
+            names = {
+                "DATA_DIR",
+                "WAL_DIR",
+                "BACKUP_DIR",
+                "AUDIT_LOG",
+                "LOG_OUTPUTS",
+                "PEER_SECRET_FILE",
+                "STANDBY_KEY",
+                "NAME"
+            })
     void pathWithALineBreakIsRefused(Flag flag) {
         for (String path : List.of("data\r", "data\n", "da\nta")) {
             for (Callable<Options> source : sources(flag, path)) {
@@ -104,6 +114,8 @@ class InputFormsTest {
                         .hasMessageContaining("--" + flag.flagName() + " has a line break");
             }
         }
+        assertThatThrownBy(() -> ServerConfig.from(ofVariables(Map.of("ETCD_LOG_OUTPUTS", "etcd.log\r"))))
+                .hasMessageContaining("--log-outputs has a line break");
         assertThatThrownBy(() -> ofVariables(Map.of("ETCD_CONFIG_FILE", "etcd.yaml\r")))
                 .hasMessageContaining("--config-file has a line break");
     }

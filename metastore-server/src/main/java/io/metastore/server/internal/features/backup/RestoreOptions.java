@@ -6,6 +6,7 @@ import static io.metastore.server.config.Subcommands.option;
 import static io.metastore.server.config.Subcommands.text;
 import static java.util.stream.Collectors.joining;
 
+import com.google.common.base.CharMatcher;
 import io.metastore.server.config.Arguments;
 import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.Options;
@@ -109,6 +110,9 @@ public final class RestoreOptions {
                 options.matchedOptionValue("--initial-advertise-peer-urls", defaults.peerUrls()),
                 options.matchedOptionValue("--skip-hash-check", false),
                 options.hasMatchedOption("--bump-revision") ? OptionalLong.of(bump) : OptionalLong.empty());
+        if (CharMatcher.anyOf("\r\n").matchesAnyOf(settings.dataDir() + options.matchedOptionValue("--wal-dir", ""))) {
+            throw badArguments(options, "--data-dir or --wal-dir has a line break or a carriage return");
+        }
         new MemberRestore(settings, progress).run();
         return settings.dataDir();
     }

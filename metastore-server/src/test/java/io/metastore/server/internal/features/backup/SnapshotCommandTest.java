@@ -102,6 +102,16 @@ class SnapshotCommandTest {
     }
 
     @Test
+    void refusesAPathWithACarriageReturn() throws Exception {
+        assertThat(run("restore", snapshot.toString(), "--data-dir=" + target + "\r"))
+                .isNotZero();
+        assertThat(run("restore", snapshot.toString(), "--data-dir=" + target, "--wal-dir=" + target + "\r"))
+                .isNotZero();
+
+        assertThat(Path.of(target + "\r")).doesNotExist();
+    }
+
+    @Test
     void refusesADirectoryThatAnotherRestoreHasLocked() throws Exception {
         AutoCloseable lock = DataDirectory.lockForRestore(target);
         try (lock) {

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>All fields are confined to {@code syncContext}, which serializes callbacks from all threads. The watch is paused while
- * the client does not read, and no event is kept for it.
+ * the client does not read. Only the rest of a response that it has begun to read is kept for it.
  */
 final class ObserveStream {
     private static final Logger LOG = LoggerFactory.getLogger(ObserveStream.class);
@@ -133,10 +133,14 @@ final class ObserveStream {
     }
 
     private void followed(WatchResponse response) {
-        for (Event event : response.getEventsList()) {
+        for (int i = 0; i < response.getEventsCount(); i++) {
+            Event event = response.getEvents(i);
             if (event.getType() == Event.EventType.DELETE) {
                 closeWatch();
                 readLeader();
+                return;
+            }
+            if (i > 0 && !client.isReady() && keepEvents(response, i)) {
                 return;
             }
             ByteString key = event.getKv().getKey();
@@ -146,6 +150,20 @@ final class ObserveStream {
             }
         }
         resumeReading();
+    }
+
+    /** Keeps the watch open if there is memory for the unsent events. A new watch would fail once the caller's token has expired. */
+    private boolean keepEvents(WatchResponse response, int first) {
+        WatchResponse rest = response.toBuilder()
+                .clearEvents()
+                .addAllEvents(response.getEventsList().subList(first, response.getEventsCount()))
+                .build();
+        if (!budget.take(rest.getSerializedSize())) {
+            return false;
+        }
+        reservedBytes += rest.getSerializedSize();
+        whenReady = () -> followed(rest);
+        return true;
     }
 
     private boolean trySend(ResponseHeader header, KeyValue leader, Runnable again) {

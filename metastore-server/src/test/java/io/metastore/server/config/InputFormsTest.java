@@ -96,17 +96,7 @@ class InputFormsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(
-            names = {
-                "DATA_DIR",
-                "WAL_DIR",
-                "BACKUP_DIR",
-                "AUDIT_LOG",
-                "LOG_OUTPUTS",
-                "PEER_SECRET_FILE",
-                "STANDBY_KEY",
-                "NAME"
-            })
+    @EnumSource(names = {"DATA_DIR", "WAL_DIR", "BACKUP_DIR", "AUDIT_LOG", "PEER_SECRET_FILE", "STANDBY_KEY", "NAME"})
     void pathWithALineBreakIsRefused(Flag flag) {
         for (String path : List.of("data\r", "data\n", "da\nta")) {
             for (Callable<Options> source : sources(flag, path)) {

@@ -136,7 +136,8 @@ public final class StartChecks {
                     Locale.ROOT,
                     "raft meta data in %s is of term %d, but the log is of term %d, so the data directory is older than"
                             + " the log and this member may have lost a vote. Replace this member. If no other member is"
-                            + " left, start it with --force-new-cluster",
+                            + " left, start it with --force-new-cluster. If a copy has run on this log, that keeps the"
+                            + " copy's writes, so restore a backup instead",
                     Directories.meta(dir),
                     vote.term(),
                     lastTerm));

@@ -47,6 +47,16 @@ public final class LogLocation {
                 .resolve(Files.readSymbolicLink(link).getFileName());
     }
 
+    /** Corrects the link of a member that was written elsewhere, and has just been moved into its data directory. */
+    public static void relink(Path dataDir, Optional<Path> walDir) throws IOException, StartException {
+        LogLocation location = new LogLocation(dataDir.resolve("member"));
+        try {
+            location.attach(walDir);
+        } finally {
+            location.unlock();
+        }
+    }
+
     /**
      * If the member has a separate log and {@code walDir} has it, locks that log and points the link at it. A missing log
      * is no error yet, because the member may be about to be replaced.

@@ -6,6 +6,7 @@ import io.metastore.server.config.ConfigException;
 import io.metastore.server.config.InitialCluster;
 import io.metastore.server.data.StartException;
 import io.metastore.server.internal.base.data.DataDirectory;
+import io.metastore.server.internal.base.data.LogLocation;
 import io.metastore.server.internal.base.data.PeerUrlFile;
 import io.metastore.server.internal.base.data.StartMarks;
 import io.metastore.server.internal.base.files.FileTrees;
@@ -149,6 +150,7 @@ record MemberRestore(Settings settings, Progress progress) {
         } finally {
             progress.end();
         }
+        LogLocation.relink(settings.dataDir(), settings.walDir());
         LOG.info("restored snapshot path={} dataDir={}", snapshot, settings.dataDir());
     }
 

@@ -22,9 +22,10 @@ public record TimelineClaim(History history, boolean committed, Digests digests)
         public static final Digests NONE = new Digests(0, 0);
 
         boolean differFrom(Digests other) {
-            return kept != 0 && other.kept != 0
-                    ? kept != other.kept
-                    : whole != 0 && other.whole != 0 && whole != other.whole;
+            if (kept != 0 && other.kept != 0) {
+                return kept != other.kept;
+            }
+            return whole != 0 && other.whole != 0 && whole != other.whole;
         }
 
         /** The digest to show to an operator. */

@@ -215,6 +215,7 @@ class SnapshotCommandTest {
 
         Path moved = Files.move(target, directory.resolve("moved"));
 
+        assertThat(moved.resolve("member/raft/log")).isDirectory();
         MetaStoreServer.builder()
                 .dataDir(moved)
                 .option(Flag.WAL_DIR, moved.resolve("wal").toString())

@@ -21,7 +21,11 @@ import org.jspecify.annotations.Nullable;
 public final class FlagChecks {
     private FlagChecks() {}
 
-    /** @param given the host application's peer secrets; null if it has none */
+    /**
+     * Fails if the flags alone prevent a start.
+     *
+     * @param given the host application's peer secrets; null if it has none
+     */
     public static void run(ServerConfig config, @Nullable PeerSecrets given) throws StartException {
         PeerConfig peers = config.peers();
         if (given != null && !peers.fitsSecret()) {

@@ -62,6 +62,8 @@ public final class Chain {
     }
 
     /**
+     * Reads the chain in the directory.
+     *
      * @param verify whether to read all files and leave out the corrupt ones
      * @param corrupt files to leave out in any case
      * @param suspect increments whose end is compared with the next one's start in any case

@@ -39,7 +39,11 @@ public final class EntryBuffer implements EntryListener {
     private boolean closed;
     private @Nullable String endReason = "not started";
 
-    /** @param endReason why no entries follow these, if so */
+    /**
+     * The entries that were taken from the buffer.
+     *
+     * @param endReason why no entries follow these, if so
+     */
     public record Taken(
             List<AppliedEntry> entries, @Nullable String endReason) {}
 

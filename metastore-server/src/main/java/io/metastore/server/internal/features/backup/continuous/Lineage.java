@@ -21,7 +21,11 @@ public record Lineage(long id, long beganMillis, boolean recorded) {
         return new Lineage(new SecureRandom().nextLong() | 1, beganMillis, true);
     }
 
-    /** @param origin the fields of the chain's {@link Chain#ORIGIN} file */
+    /**
+     * Returns the lineage of a chain.
+     *
+     * @param origin the fields of the chain's {@link Chain#ORIGIN} file
+     */
     public static Lineage of(Location chain, Map<String, Long> origin) {
         Long id = origin.get("lineage");
         String path = chain.parent().name() + "/" + chain.name();

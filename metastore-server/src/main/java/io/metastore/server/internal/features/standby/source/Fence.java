@@ -61,7 +61,11 @@ public final class Fence {
         return others;
     }
 
-    /** @param fences whether the promotion relies on the fence, which in etcd 3.4 and 3.5 a change of NOSPACE lifts */
+    /**
+     * Fails if an alarm of the source prevents the promotion.
+     *
+     * @param fences whether the promotion relies on the fence, which in etcd 3.4 and 3.5 a change of NOSPACE lifts
+     */
     public void requireNoOtherAlarm(Source source, boolean fences) {
         for (AlarmMember alarm : inspect(source)) {
             String found = "the source has a " + alarm.getAlarm() + " alarm for member "

@@ -41,7 +41,11 @@ public final class Catalog {
 
     private Catalog() {}
 
-    /** @param verify whether to read all files and leave out the corrupt ones */
+    /**
+     * Reads the chains in the directories.
+     *
+     * @param verify whether to read all files and leave out the corrupt ones
+     */
     public static Catalog read(List<Location> directories, boolean verify, Progress progress) throws IOException {
         Catalog catalog = new Catalog();
         for (Location directory : directories) {

@@ -42,9 +42,9 @@ public final class Claim implements AutoCloseable {
         this.job = claimed.job();
     }
 
-    /** Returns the ID that the job was added with, also if it is now a dead letter. */
+    /** Returns the ID that the job was added with. A dead letter's ID can have a suffix, which a replay or an add removes. */
     public String id() {
-        return keys.mayHoldDeadLetters() ? QueueKeys.jobIdOf(job.id()) : job.id();
+        return job.id();
     }
 
     public String value() {

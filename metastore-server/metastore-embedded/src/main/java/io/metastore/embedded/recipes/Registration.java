@@ -78,7 +78,7 @@ public final class Registration extends Recipe {
     /**
      * Replaces the value, also for the writes after a lost lease. The key keeps its lease. Does not block.
      *
-     * @return completes when this value or a later one is stored, and fails if it is invalid or the registration is closed first
+     * @return completes when this value or a later one is stored, and fails if it is invalid, or the registration is closed or its application stops first
      */
     public CompletableFuture<Void> update(String value) {
         return update(value.getBytes(StandardCharsets.UTF_8));
@@ -131,10 +131,11 @@ public final class Registration extends Recipe {
 
     @Override
     void runOnce() {
-        announce(runs, this::register, this::revoke);
+        announce(runs, this::register, this::release);
     }
 
     private void register() {
+        stopped = false;
         CompletableFuture<Boolean> signal = new CompletableFuture<>();
         outdated = signal;
         Lease current = liveLease();
@@ -212,10 +213,6 @@ public final class Registration extends Recipe {
     void release() {
         stopped = true;
         rejectUpdate();
-        revoke();
-    }
-
-    private void revoke() {
         Lease current = lease;
         if (current != null) {
             current.close();

@@ -124,11 +124,13 @@ public final class WorkQueue implements AutoCloseable {
     /** Like {@link #add(Transaction, String, String, Duration)}. */
     public boolean add(Transaction tx, String id, byte[] value, Duration delay) {
         Transactions.requireNamespace(Clients.sessionOf(unwrapped).kv().namespace(), tx, "the queue " + keys.prefix());
-        if (tx.get(keys.job(id)).isPresent()) {
+        // A job that repairs a dead letter keeps the idempotency key of the letter's job.
+        String jobId = keys.mayHoldDeadLetters() ? id : QueueKeys.jobIdOf(id);
+        if (tx.get(keys.job(jobId)).isPresent()) {
             Transactions.markDropsJob(tx);
             return false;
         }
-        put(tx, id, value, delay);
+        put(tx, jobId, value, delay);
         return true;
     }
 

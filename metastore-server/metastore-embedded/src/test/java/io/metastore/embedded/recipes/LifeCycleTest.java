@@ -127,6 +127,7 @@ class LifeCycleTest {
 
         assertThat(client.leader("leader")).isEmpty();
         assertThat(client.get("instance")).isEmpty();
+        assertThat(registration.update("draining")).isCompletedExceptionally();
     }
 
     @Test

@@ -164,9 +164,9 @@ class WorkersTest {
                 .containsOnly(List.of("null", Thread.currentThread().getContextClassLoader()));
     }
 
-    /** The other IDs look like those of letters. */
+    /** The second ID looks like that of a letter of e43afdd2. */
     @ParameterizedTest
-    @ValueSource(strings = {"42", "42-8", "42~letter~8"})
+    @ValueSource(strings = {"42", "42-8"})
     void jobKeepsItsIdAsOneOfSeveralDeadLetters(String id) throws Exception {
         try (Workers _ = queue.consume(1, job -> {
             throw JobFailedException.giveUp("declined");
@@ -187,10 +187,11 @@ class WorkersTest {
         }
         try (WorkQueue dead = queue.deadLetters()) {
             Claim letter = dead.take();
-            assertThat(letter.id()).isEqualTo(id);
+            assertThat(letter.id()).isEqualTo(letters.getLast().id()).isNotEqualTo(id);
             assertThat(letter.error()).contains("declined");
-            assertThat(letter.complete()).isTrue();
+            assertThat(letter.complete(tx -> queue.add(tx, letter.id(), "repaired"))).isTrue();
         }
+        assertThat(queue.take().id()).isEqualTo(id);
         assertThat(client.scan("q/dead/errors/")).isEmpty();
     }
 

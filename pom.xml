@@ -38,7 +38,7 @@
     <disruptor.version>4.0.0</disruptor.version>
     <dropwizard-metrics.version>4.2.40</dropwizard-metrics.version>
     <errorprone.version>2.54.0</errorprone.version>
-    <!-- True for a search, see docs/internals/testing.md. -->
+    <!-- True for a search, see metastore-server/src/test/README.md. -->
     <fuzz.hooks>false</fuzz.hooks>
     <grpc.version>1.86.0</grpc.version>
     <gson.version>2.15.0</gson.version>

@@ -38,7 +38,7 @@ class VolumeIT {
 
     @Test
     void snapshotsAndRestartsOnAPathWithSpecialCharacters() throws Exception {
-        Program program = withDataDir("missing/../a b:%%s#?*;=\\n\\303\\244\\360\\237\\230\\200/")
+        Program program = withDataDir("missing/../a b:%%s#?*;=\\t\\303\\244\\360\\237\\230\\200/")
                 .withFlags("--snapshot-count=1");
         try (ProcessMember member = new ProcessMember(program, directory.resolve("unused")).start()) {
             String endpoint = "--endpoints=" + member.endpoint();

@@ -189,7 +189,8 @@ class WorkersTest {
             Claim letter = dead.take();
             assertThat(letter.id()).isEqualTo(letters.getLast().id()).isNotEqualTo(id);
             assertThat(letter.error()).contains("declined");
-            assertThat(letter.complete(tx -> queue.add(tx, letter.id(), "repaired"))).isTrue();
+            assertThat(letter.complete(tx -> queue.add(tx, letter.id(), "repaired")))
+                    .isTrue();
         }
         assertThat(queue.take().id()).isEqualTo(id);
         assertThat(client.scan("q/dead/errors/")).isEmpty();

@@ -253,6 +253,7 @@ public final class ClientRuntime implements AutoCloseable {
     }
 
     /** Returns an unstarted daemon. It inherits nothing from the thread that happens to create it, which can be any caller. */
+    @SuppressWarnings("ThreadPriorityCheck") // the priority would be inherited too
     public Thread newThread(String name, Runnable task) {
         Thread thread = Thread.ofPlatform()
                 .daemon()

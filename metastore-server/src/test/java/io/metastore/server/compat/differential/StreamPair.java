@@ -99,9 +99,9 @@ final class StreamPair {
             second.cancel(watchId);
             return; // the servers ignore the request; the next barrier detects an unexpected response
         }
-        boolean alive = starts.remove(watchId) != null;
-        if (alive) {
+        if (starts.containsKey(watchId)) {
             barrier(fence.getAsLong());
+            starts.remove(watchId);
             live--;
         }
         int index = newestRecordingOf(watchId);

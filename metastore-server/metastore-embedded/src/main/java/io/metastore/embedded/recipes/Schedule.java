@@ -6,6 +6,7 @@ import io.metastore.embedded.client.RejectedException;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -40,19 +41,17 @@ sealed interface Schedule {
         }
     }
 
-    /** The times of the application's function. Not thread-safe. */
-    final class Computed implements Schedule {
+    /**
+     * The times of the application's function.
+     *
+     * @param substitute replaces earlier stamps for which the function fails. It stays fixed, or the task would never become due.
+     */
+    record Computed(ZoneId zone, Function<ZonedDateTime, @Nullable ZonedDateTime> next, AtomicLong substitute)
+            implements Schedule {
         private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
 
-        private final ZoneId zone;
-        private final Function<ZonedDateTime, @Nullable ZonedDateTime> next;
-
-        /** Replaces earlier stamps for which the function fails. It stays fixed, or the task would never become due. */
-        private long substitute;
-
-        Computed(ZoneId zone, Function<ZonedDateTime, @Nullable ZonedDateTime> next) {
-            this.zone = zone;
-            this.next = next;
+        public Computed(ZoneId zone, Function<ZonedDateTime, @Nullable ZonedDateTime> next) {
+            this(zone, next, new AtomicLong());
         }
 
         @Override
@@ -65,11 +64,10 @@ sealed interface Schedule {
             try {
                 return call(stamp);
             } catch (RejectedException failure) {
-                long after = substitute > stamp ? substitute : System.currentTimeMillis();
+                long after = substitute.get() > stamp ? substitute.get() : System.currentTimeMillis();
                 long due = call(after);
-                if (after != substitute) {
+                if (substitute.getAndSet(after) != after) {
                     LOG.warn("a periodic task counts from the current time error={}", failure.getMessage());
-                    substitute = after;
                 }
                 return due;
             }

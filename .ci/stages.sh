@@ -46,11 +46,11 @@ when_idle() {
   buffered "$@"
 }
 
-# Usage: pool JOB... A job is a list of stages. Runs one job more than there are cores, because each also waits.
+# Usage: pool JOB... A job is a list of stages. Runs one job for each core, because most start several processes.
 pool() (
   local job stages
   for job; do
-    while [ "$(jobs -pr | wc -l)" -gt "$(getconf _NPROCESSORS_ONLN)" ]; do wait -n; done
+    while [ "$(jobs -pr | wc -l)" -ge "$(getconf _NPROCESSORS_ONLN)" ]; do wait -n; done
     read -ra stages <<<"$job"
     buffered "${stages[@]}" &
   done

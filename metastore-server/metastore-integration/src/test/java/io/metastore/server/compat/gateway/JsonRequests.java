@@ -89,7 +89,9 @@ final class JsonRequests {
         }
         // In etcd, authorization of an empty range depends on the shape of the permission tree.
         boolean isAboutRanges = request.path().matches("/v3/kv/(range|deleterange|txn).*");
-        return request.by(choice < 7 || isAboutRanges ? "root" : pick("u1", "u2"));
+        // For other users the lists of leases differ on purpose, which the comparison over gRPC checks.
+        boolean listsLeases = request.path().endsWith("/lease/leases");
+        return request.by(choice < 7 || isAboutRanges || listsLeases ? "root" : pick("u1", "u2"));
     }
 
     private Request request() {

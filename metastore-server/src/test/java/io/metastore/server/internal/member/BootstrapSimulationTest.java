@@ -55,6 +55,16 @@ class BootstrapSimulationTest {
                 "20 s pod-1.default: Exit[kind=TIMELINE_MISMATCH");
     }
 
+    @Test
+    void memberThatAForcedPeerReportsAsRemovedStaysOut() {
+        assertHolds(
+                1_326_139_593L,
+                "12 s pod-2.default: stops",
+                "16 s pod-1.default: is forced",
+                "24 s pod-2.default: Run",
+                "24 s pod-2.default: Exit[kind=TIMELINE_MISMATCH");
+    }
+
     /** The seeds are fixed, so that no {@code -Dseed} can miss a fault. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")

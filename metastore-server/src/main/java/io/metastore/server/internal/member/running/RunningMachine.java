@@ -262,6 +262,7 @@ public class RunningMachine {
             host.removedBy(url);
         } else {
             reporters.add(url);
+            metOtherCluster(List.of(url)); // a forced peer reports the members that it has dropped as removed
         }
     }
 

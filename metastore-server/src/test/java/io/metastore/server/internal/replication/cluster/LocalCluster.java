@@ -329,10 +329,15 @@ public final class LocalCluster implements Members {
     }
 
     /** Stops all members. They can be started again. */
-    @Override
-    public void close() {
+    public void stopAll() {
         running.values().forEach(LocalMember::stop);
         running.clear();
+    }
+
+    /** Like {@link #stopAll}, but fails if a member had a fatal error. */
+    @Override
+    public void close() {
+        stopAll();
         assertThat(failures).isEmpty();
     }
 

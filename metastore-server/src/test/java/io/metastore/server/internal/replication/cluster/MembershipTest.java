@@ -62,7 +62,7 @@ class MembershipTest {
 
     /** A member reports its fatal error on a thread of its own, possibly after it has closed. */
     private void closeIgnoringFailures() {
-        cluster.close();
+        cluster.stopAll();
         cluster = null;
     }
 

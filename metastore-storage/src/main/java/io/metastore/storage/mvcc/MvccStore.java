@@ -302,6 +302,11 @@ public final class MvccStore implements AutoCloseable {
         return hashes.hashState();
     }
 
+    /** Leaves the cache memory of deleted keys to the next full GC. Does not block. */
+    public void releaseUnusedMemory() {
+        state.cache().releaseUnused();
+    }
+
     public DbSize dbSize() {
         return size;
     }

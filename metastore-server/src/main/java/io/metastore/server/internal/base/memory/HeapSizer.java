@@ -82,7 +82,7 @@ public final class HeapSizer {
      * Returns the sizer of this process. Empty if an embedding program owns the heap, or the operator chose its size or collector.
      *
      * @param largeRequest whether a request that may need much of the heap is being applied
-     * @param releaseNative frees native memory when the load is over; must not block
+     * @param releaseNative frees native memory when the load is over, before the full GC; must not block
      */
     public static Optional<HeapSizer> ofProcess(BooleanSupplier largeRequest, Runnable releaseNative) {
         int cores = Runtime.getRuntime().availableProcessors();
@@ -108,10 +108,10 @@ public final class HeapSizer {
         if (backlog == 0
                 && heap.committedBytes() > shrunkBytes + WORTH_RELEASING_BYTES
                 && hasWaited(PAUSES_BEFORE_SHRINKING)) {
+            releaseNative.run();
             heap.setFreePercent(SHRUNK_FREE_PERCENT);
             collect();
             shrunkBytes = heap.committedBytes();
-            releaseNative.run();
         } else if ((grows || oldBytes > OLD_GROWTH_FACTOR * Math.max(liveBytes, WORTH_RELEASING_BYTES))
                 && hasWaited(PAUSES_BETWEEN_COLLECTIONS)) {
             collect();

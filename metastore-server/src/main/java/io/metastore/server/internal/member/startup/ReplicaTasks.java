@@ -67,11 +67,12 @@ final class ReplicaTasks {
                             () -> keeper.tick(context.caughtUp().isDone())));
         }
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
-        HeapSizer.ofProcess(() -> replica.applier().hasWorkedFor(LONG_APPLY), this::flushWriteBuffers)
+        HeapSizer.ofProcess(() -> replica.applier().hasWorkedFor(LONG_APPLY), this::releaseNativeMemory)
                 .ifPresent(sizer -> threads.repeat(HeapSizer.INTERVAL, sizer::tick));
     }
 
-    private void flushWriteBuffers() {
+    private void releaseNativeMemory() {
+        state.store().releaseUnusedMemory();
         var _ = CompletableFuture.completedFuture(null)
                 .thenRunAsync(
                         () -> {

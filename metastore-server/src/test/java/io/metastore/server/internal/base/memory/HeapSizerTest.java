@@ -101,7 +101,7 @@ class HeapSizerTest {
         run(10, 5, 0);
         assertThat(actions).containsExactly("collect");
         run(1000, 5, 0);
-        assertThat(actions).containsExactly("collect", "collect", "release");
+        assertThat(actions).containsExactly("collect", "release", "collect");
         assertThat(heap.committedBytes()).isLessThan(35 * MIB);
     }
 
@@ -132,7 +132,7 @@ class HeapSizerTest {
         }
         assertThat(actions).isEmpty();
         run(30, 0, 0);
-        assertThat(actions).containsExactly("collect", "release");
+        assertThat(actions).containsExactly("release", "collect");
     }
 
     @Test
@@ -142,6 +142,6 @@ class HeapSizerTest {
         assertThat(actions).isEmpty();
         largeRequest = false;
         run(1, LIGHT, 0);
-        assertThat(actions).containsExactly("collect", "release");
+        assertThat(actions).containsExactly("release", "collect");
     }
 }

@@ -258,12 +258,30 @@ final class CacheShard {
         }
         lock.lock();
         try {
-            records.clear();
-            if (region != null) {
-                region.clear();
-            }
+            dropRecords();
         } finally {
             lock.unlock();
+        }
+    }
+
+    /** Empties a shard whose memory is mostly unused. Skips one that is locked, because the holder may wait for the disk. */
+    void releaseUnused() {
+        if (lock.tryLock()) {
+            try {
+                if (records.isSparse()) {
+                    dropRecords();
+                }
+            } finally {
+                lock.unlock();
+            }
+        }
+    }
+
+    /** The file goes too, because it may have older versions of the records in memory. */
+    private void dropRecords() {
+        records.clear();
+        if (region != null) {
+            region.clear();
         }
     }
 

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * A bounded map from keys to bytes. Not thread-safe.
  * <p>Constant replacement and eviction is the worst case for a generational GC: each entry is
  * promoted, and each overwritten reference must be scanned. Records are therefore packed into reused
- * chunks ({@link Slabs}) and indexed by an open-addressed table. When all chunks are full, the oldest is swept:
- * records not accessed since its last sweep are evicted and offered to a listener.
+ * chunks ({@link Slabs}) and indexed by an open-addressed table. The map takes another chunk only while its records fill
+ * more than half of those that it has, and otherwise reuses the space of removed records. At its limit it sweeps the oldest
+ * chunk: records not accessed since its last sweep are evicted and offered to a listener.
  * <p>A record is identified by its position, which is valid until the next {@link #add} or {@link
  * #remove}.
  */
@@ -102,8 +103,8 @@ final class KeyedBytes {
     private int records;
     private int current;
 
-    /** The chunks that have held records since the map was last empty. */
     private int usedChunks;
+    private long recordBytes;
 
     /**
      * Uses up to {@code maxBytes}, plus 16 to 32 bytes per record. Stores nothing if the limit is
@@ -188,19 +189,15 @@ final class KeyedBytes {
      */
     int add(byte[] key, int hash, int payloadLength) {
         int size = sizeOf(key.length, payloadLength);
-        while (chunkBytes - ends[current] < size) {
+        while (usedChunks == 0 || chunkBytes - ends[current] < size) {
             nextChunk();
         }
         if (2 * (records + 1) > table.length) {
             grow();
         }
-        ByteBuffer chunk = chunks[current];
-        if (chunk == null) {
-            chunk = slabs.allocate(chunkBytes);
-            chunks[current] = chunk;
-        }
         int at = ends[current];
-        usedChunks = Math.max(usedChunks, current + 1);
+        int position = position(current, at);
+        ByteBuffer chunk = chunk(position);
         chunk.putInt(at + HASH, hash);
         chunk.putInt(at + PAYLOAD_LENGTH, payloadLength);
         chunk.putShort(at + KEY_LENGTH, (short) key.length);
@@ -209,19 +206,18 @@ final class KeyedBytes {
         chunk.put(at + HEADER_BYTES, key);
         ends[current] += size;
         records++;
-        int position = position(current, at);
+        recordBytes += size;
         insert(table, hash, position);
         return position;
     }
 
-    /** Removes the records of all keys with this hash. Faster than {@link #remove}, because it touches only the table. */
+    /** Removes the records of all keys with this hash. */
     void removeHash(int hash) {
         int mask = table.length - 1;
         int slot = hash & mask;
         while (table[slot] != FREE) {
             if ((int) (table[slot] >>> 32) == hash) {
                 free(slot);
-                records--;
             } else {
                 slot = (slot + 1) & mask;
             }
@@ -232,7 +228,6 @@ final class KeyedBytes {
         ByteBuffer chunk = chunk(position);
         int at = offset(position);
         free(slotOf(chunk.getInt(at + HASH), position));
-        records--;
     }
 
     /**
@@ -306,32 +301,47 @@ final class KeyedBytes {
         return usedChunks == chunks.length;
     }
 
+    /** Whether the records need less than a quarter of the chunks, beside the one that is being filled. */
+    boolean isSparse() {
+        return usedChunks > 0 && 4 * recordBytes <= (long) (usedChunks - 1) * chunkBytes;
+    }
+
+    /** Removes all records without evicting them, and releases the chunks. */
     void clear() {
+        slabs.release((long) usedChunks * chunkBytes);
+        Arrays.fill(chunks, null);
         usedChunks = 0;
+        recordBytes = 0;
         Arrays.fill(ends, 0);
         table = emptyTable(MIN_TABLE);
         records = 0;
         current = 0;
     }
 
-    /**
-     * Sweeps the oldest chunk and keeps its accessed records, up to half the chunk.
-     */
     private void nextChunk() {
-        current = (current + 1) % chunks.length;
-        ByteBuffer chunk = chunks[current];
-        if (chunk == null) {
-            return;
+        if (!isFull() && 2 * recordBytes >= (long) usedChunks * chunkBytes) {
+            chunks[usedChunks] = slabs.allocate(chunkBytes);
+            current = usedChunks++;
+        } else {
+            current = (current + 1) % usedChunks;
+            sweep();
         }
+    }
+
+    /** Packs the records of the current chunk. A full map keeps only the accessed ones, up to half the chunk. */
+    private void sweep() {
+        ByteBuffer chunk = chunk(position(current, 0));
         int end = ends[current];
         int kept = 0;
         for (int at = 0; at < end; ) {
-            int size = sizeOf(chunk.getShort(at + KEY_LENGTH), chunk.getInt(at + PAYLOAD_LENGTH));
+            int size = sizeAt(chunk, at);
             int hash = chunk.getInt(at + HASH);
             int slot = slotOf(hash, position(current, at));
             if (table[slot] != FREE) {
-                if (chunk.get(at + TOUCHED) != 0 && kept + size <= chunkBytes / 2) {
-                    chunk.put(at + TOUCHED, (byte) 0);
+                if (!isFull() || (chunk.get(at + TOUCHED) != 0 && kept + size <= chunkBytes / 2)) {
+                    if (isFull()) {
+                        chunk.put(at + TOUCHED, (byte) 0);
+                    }
                     chunk.put(kept, chunk, at, size);
                     table[slot] = entry(hash, position(current, kept));
                     kept += size;
@@ -340,7 +350,6 @@ final class KeyedBytes {
                         evictions.evicted(hash, chunk, at, size);
                     }
                     free(slot);
-                    records--;
                 }
             }
             at += size;
@@ -360,9 +369,12 @@ final class KeyedBytes {
     }
 
     /**
-     * Frees a slot and shifts back the entries whose probe sequence the gap would break.
+     * Removes a slot's record, and shifts back the entries whose probe sequence the gap would break.
      */
     private void free(int slot) {
+        int position = (int) table[slot];
+        records--;
+        recordBytes -= sizeAt(chunk(position), offset(position));
         int mask = table.length - 1;
         int gap = slot;
         for (int next = (gap + 1) & mask; table[next] != FREE; next = (next + 1) & mask) {
@@ -400,6 +412,10 @@ final class KeyedBytes {
 
     private static long mix(long bits) {
         return (bits * SECRET) ^ Math.multiplyHigh(bits, SECRET);
+    }
+
+    private static int sizeAt(ByteBuffer chunk, int at) {
+        return sizeOf(chunk.getShort(at + KEY_LENGTH), chunk.getInt(at + PAYLOAD_LENGTH));
     }
 
     /**

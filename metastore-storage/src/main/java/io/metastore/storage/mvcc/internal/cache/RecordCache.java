@@ -134,6 +134,13 @@ public final class RecordCache implements AutoCloseable {
         }
     }
 
+    /** Leaves the memory of deleted keys to the next full GC. Does not block. */
+    public void releaseUnused() {
+        for (CacheShard part : parts) {
+            part.releaseUnused();
+        }
+    }
+
     CacheLookups lookups() {
         return lookups;
     }

@@ -19,10 +19,14 @@ final class Slabs {
         directBytesLeft = new AtomicLong(maxDirectBytes);
     }
 
-    /** The caller keeps and reuses the slab. Its share of the limit is never returned. */
     ByteBuffer allocate(int bytes) {
         ByteBuffer slab = directBytesLeft.addAndGet(-bytes) >= 0 ? allocateDirect(bytes) : ByteBuffer.allocate(bytes);
         return slab.order(ByteOrder.nativeOrder());
+    }
+
+    /** Returns the share of slabs that the caller has dropped. The next full GC frees their memory. */
+    void release(long bytes) {
+        directBytesLeft.addAndGet(bytes);
     }
 
     private ByteBuffer allocateDirect(int bytes) {

@@ -2,6 +2,7 @@ package io.metastore.storage.mvcc.internal.cache;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.primitives.Ints;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -92,8 +93,30 @@ class KeyedBytesTest {
         assertThat(Arrays.stream(counts).max().orElseThrow()).isLessThan(1300);
     }
 
+    /** The first keys stay, as a store's settings do, while the others come and go. */
     @Test
-    void clearedMapReusesItsSlabs() {
+    void reusesTheSpaceOfRemovedRecordsWithoutEvicting() {
+        Slabs slabs = new Slabs(1 << 20);
+        KeyedBytes records = new KeyedBytes(1 << 20, KeyedBytes.EvictionListener.NONE, slabs);
+        for (int i = 0; i < 100_000; i++) {
+            records.add(Ints.toByteArray(i), KeyedBytes.hash(Ints.toByteArray(i)), 100);
+            if (i >= 2000) {
+                byte[] old = Ints.toByteArray(i - 500);
+                records.remove(records.find(old, KeyedBytes.hash(old)));
+            }
+        }
+        assertThat(records.size()).isEqualTo(2000);
+        assertThat(slabs.allocate(512 << 10).isDirect()).as("half is unused").isTrue();
+        assertThat(records.isSparse()).isFalse();
+
+        for (int i = 0; i < 1500; i++) {
+            records.removeHash(KeyedBytes.hash(Ints.toByteArray(i)));
+        }
+        assertThat(records.isSparse()).isTrue();
+    }
+
+    @Test
+    void clearedMapReleasesItsSlabs() {
         Slabs slabs = new Slabs(17 << 10);
         KeyedBytes records = new KeyedBytes(16 << 10, KeyedBytes.EvictionListener.NONE, slabs);
         for (int pass = 0; pass < 2; pass++) {
@@ -106,7 +129,7 @@ class KeyedBytesTest {
             assertThat(records.isFull()).isTrue();
             records.clear();
         }
-        assertThat(slabs.allocate(1 << 10).isDirect()).isTrue();
+        assertThat(slabs.allocate(17 << 10).isDirect()).isTrue();
         assertThat(slabs.allocate(1).isDirect()).as("beyond the limit").isFalse();
     }
 }

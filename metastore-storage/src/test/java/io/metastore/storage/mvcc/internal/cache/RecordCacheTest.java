@@ -176,6 +176,24 @@ class RecordCacheTest {
     }
 
     @Test
+    void releasingUnusedMemoryKeepsAFullCacheAndUncoversNoOlderVersion() {
+        try (RecordCache spilling = new RecordCache(64 << 10, SPILL_BYTES, directory, history)) {
+            List<KeyVersion> others = IntStream.range(0, 4000)
+                    .mapToObj(i -> version("key" + i, i + 3))
+                    .toList();
+            spilling.written(version("kept", 2));
+            others.forEach(spilling::written);
+            spilling.written(version("kept", 5000));
+            spilling.releaseUnused();
+            assertThat(spilling.get(Key.of("kept")).modRevision()).isEqualTo(5000);
+
+            spilling.invalidate(others);
+            spilling.releaseUnused();
+            assertThat(spilling.get(Key.of("kept"))).isNull();
+        }
+    }
+
+    @Test
     void overwrittenSpillRecordsAreMisses() {
         try (RecordCache spilling = new RecordCache(64 << 10, SPILL_BYTES, directory, history)) {
             for (int i = 0; i < 60_000; i++) {

@@ -302,6 +302,10 @@ public final class MvccStore implements AutoCloseable {
         return hashes.hashState();
     }
 
+    public long unusedMemoryBytes() {
+        return state.cache().unusedBytes();
+    }
+
     /** Leaves the cache memory of deleted keys to the next full GC. Does not block. */
     public void releaseUnusedMemory() {
         state.cache().releaseUnused();

@@ -3,6 +3,7 @@ package io.metastore.server.internal.base.memory;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 
 /**
  * Keeps the heap at a multiple of the live data. The serial collector resizes it only in a full GC, and may not run one
@@ -12,7 +13,7 @@ import java.util.function.BooleanSupplier;
  *   <li>The member has become busy. The young generation grows to the size of the live data, plus as much again per core,
  *       because each core allocates and all wait for every young GC.
  *   <li>The old generation has tripled since the last full GC.
- *   <li>The load is light, and the heap has grown.
+ *   <li>The load is light, and the heap has grown or the record cache has emptied.
  * </ul>
  *
  * <p>A full GC takes longer with more live data, so each one delays the next by a multiple of its pause. Not thread-safe.
@@ -57,6 +58,7 @@ public final class HeapSizer {
     private final Heap heap;
     private final int busyFreePercent;
     private final BooleanSupplier largeRequest;
+    private final LongSupplier unusedNative;
     private final Runnable releaseNative;
 
     /** A leaky bucket of allocated bytes. The member is busy from when it is full until it is empty. */
@@ -69,10 +71,11 @@ public final class HeapSizer {
     private Duration pause = Duration.ZERO;
     private Duration sinceCollection = Duration.ZERO;
 
-    HeapSizer(Heap heap, int cores, BooleanSupplier largeRequest, Runnable releaseNative) {
+    HeapSizer(Heap heap, int cores, BooleanSupplier largeRequest, LongSupplier unusedNative, Runnable releaseNative) {
         this.heap = heap;
         this.busyFreePercent = Math.min(MAX_FREE_PERCENT, 100 * cores / (cores + 1));
         this.largeRequest = largeRequest;
+        this.unusedNative = unusedNative;
         this.releaseNative = releaseNative;
         this.shrunkBytes = heap.committedBytes();
         this.liveBytes = heap.oldBytes();
@@ -82,12 +85,13 @@ public final class HeapSizer {
      * Returns the sizer of this process. Empty if an embedding program owns the heap, or the operator chose its size or collector.
      *
      * @param largeRequest whether a request that may need much of the heap is being applied
+     * @param unusedNative the bytes of cache that deleted keys have left
      * @param releaseNative frees native memory when the load is over, before the full GC; must not block
      */
-    public static Optional<HeapSizer> ofProcess(BooleanSupplier largeRequest, Runnable releaseNative) {
+    public static Optional<HeapSizer> ofProcess(BooleanSupplier largeRequest, LongSupplier unusedNative, Runnable releaseNative) {
         int cores = Runtime.getRuntime().availableProcessors();
         return Boolean.getBoolean("metastore.heap.elastic")
-                ? HotSpotHeap.ifSerial().map(heap -> new HeapSizer(heap, cores, largeRequest, releaseNative))
+                ? HotSpotHeap.ifSerial().map(heap -> new HeapSizer(heap, cores, largeRequest, unusedNative, releaseNative))
                 : Optional.empty();
     }
 
@@ -106,7 +110,7 @@ public final class HeapSizer {
         liveBytes = Math.min(liveBytes, oldBytes); // the JVM runs full GCs too
         boolean grows = busy && !grown && heap.canGrowYoung();
         if (backlog == 0
-                && heap.committedBytes() > shrunkBytes + WORTH_RELEASING_BYTES
+                && heap.committedBytes() + unusedNative.getAsLong() > shrunkBytes + WORTH_RELEASING_BYTES
                 && hasWaited(PAUSES_BEFORE_SHRINKING)) {
             releaseNative.run();
             heap.setFreePercent(SHRUNK_FREE_PERCENT);

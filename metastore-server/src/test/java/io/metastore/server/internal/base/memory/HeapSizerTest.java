@@ -18,6 +18,7 @@ class HeapSizerTest {
     private final FakeHeap heap = new FakeHeap();
     private final List<String> actions = new ArrayList<>();
     private boolean largeRequest;
+    private long unusedNative;
     private HeapSizer sizer = sizer(2);
 
     /** Resizes its generations as the serial collector does with the launcher's options. */
@@ -66,7 +67,10 @@ class HeapSizerTest {
     }
 
     private HeapSizer sizer(int cores) {
-        return new HeapSizer(heap, cores, () -> largeRequest, () -> actions.add("release"));
+        return new HeapSizer(heap, cores, () -> largeRequest, () -> unusedNative, () -> {
+            unusedNative = 0;
+            actions.add("release");
+        });
     }
 
     private void run(int seconds, int allocatedMibPerSecond, int promotedMibPerSecond) {
@@ -103,6 +107,13 @@ class HeapSizerTest {
         run(1000, 5, 0);
         assertThat(actions).containsExactly("collect", "release", "collect");
         assertThat(heap.committedBytes()).isLessThan(35 * MIB);
+    }
+
+    @Test
+    void releasesAnEmptiedCacheWithoutALoad() {
+        unusedNative = 100 * MIB;
+        run(1000, 0, 0);
+        assertThat(actions).containsExactly("release", "collect");
     }
 
     @Test

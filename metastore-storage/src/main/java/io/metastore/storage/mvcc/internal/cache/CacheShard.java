@@ -175,12 +175,11 @@ final class CacheShard {
      * @param scratch of {@link CurrentRecord#MAX_NUMBERS_BYTES}
      */
     void written(KeyVersion version, int hash, byte[] scratch) {
-        // Bump the stamp before locking, so that a reader inserts an older version either before
-        // our lookup or not at all.
-        stamps.incrementAndGet(stripe(hash));
         byte[] key = version.key().bytes();
         lock.lock();
         try {
+            // Under the lock, so that a reader cannot pair the new stamp with an old version in the spill file.
+            stamps.incrementAndGet(stripe(hash));
             int position = records.find(key, hash);
             int headerLength = version.record().encodeHeader(scratch);
             int length = headerLength + version.keyValueLength();
@@ -253,35 +252,36 @@ final class CacheShard {
     }
 
     void clear() {
-        for (int i = 0; i < STRIPES; i++) {
-            stamps.incrementAndGet(i);
-        }
         lock.lock();
         try {
-            dropRecords();
+            for (int i = 0; i < STRIPES; i++) {
+                stamps.incrementAndGet(i);
+            }
+            records.clear();
+            if (region != null) {
+                region.clear();
+            }
         } finally {
             lock.unlock();
         }
     }
 
-    /** Empties a shard whose memory is mostly unused. Skips one that is locked, because the holder may wait for the disk. */
+    /** An estimate, because it takes no lock. */
+    long unusedBytes() {
+        return records.releasableBytes();
+    }
+
+    /** Empties the memory if it is mostly unused. Skips a locked shard, because the holder may wait for the disk. */
     void releaseUnused() {
         if (lock.tryLock()) {
             try {
-                if (records.isSparse()) {
-                    dropRecords();
+                if (records.releasableBytes() > 0) {
+                    // The file may have older versions of these records.
+                    records.release(region == null ? hash -> {} : region::remove);
                 }
             } finally {
                 lock.unlock();
             }
-        }
-    }
-
-    /** The file goes too, because it may have older versions of the records in memory. */
-    private void dropRecords() {
-        records.clear();
-        if (region != null) {
-            region.clear();
         }
     }
 

@@ -6,6 +6,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.SecureRandom;
 import java.util.Arrays;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -301,16 +302,23 @@ final class KeyedBytes {
         return usedChunks == chunks.length;
     }
 
-    /** Whether the records need less than a quarter of the chunks, beside the one that is being filled. */
-    boolean isSparse() {
-        return usedChunks > 0 && 4 * recordBytes <= (long) (usedChunks - 1) * chunkBytes;
+    /** The size of the chunks if the records need at most a quarter of them, beside the one that is being filled; otherwise 0. */
+    long releasableBytes() {
+        long bytes = (long) usedChunks * chunkBytes;
+        return 4 * recordBytes <= bytes - chunkBytes ? bytes : 0;
     }
 
-    /** Removes all records without evicting them, and releases the chunks. */
-    void clear() {
+    /** Drops the chunks, and passes the hash of each record in them to {@code dropped}. */
+    void release(IntConsumer dropped) {
+        Arrays.stream(table).filter(entry -> entry != FREE).forEach(entry -> dropped.accept((int) (entry >>> 32)));
+        clear();
         slabs.release((long) usedChunks * chunkBytes);
         Arrays.fill(chunks, null);
         usedChunks = 0;
+    }
+
+    /** Keeps the chunks for the next records. */
+    void clear() {
         recordBytes = 0;
         Arrays.fill(ends, 0);
         table = emptyTable(MIN_TABLE);

@@ -5,6 +5,7 @@ import io.metastore.storage.mvcc.internal.record.CurrentRecord;
 import io.metastore.storage.mvcc.internal.record.History;
 import io.metastore.storage.mvcc.internal.record.KeyVersion;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -132,6 +133,11 @@ public final class RecordCache implements AutoCloseable {
         for (CacheShard part : parts) {
             part.clear();
         }
+    }
+
+    /** The memory that {@link #releaseUnused} would free. */
+    public long unusedBytes() {
+        return Arrays.stream(parts).mapToLong(CacheShard::unusedBytes).sum();
     }
 
     /** Leaves the memory of deleted keys to the next full GC. Does not block. */

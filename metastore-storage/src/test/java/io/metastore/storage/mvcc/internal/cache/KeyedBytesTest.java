@@ -107,16 +107,16 @@ class KeyedBytesTest {
         }
         assertThat(records.size()).isEqualTo(2000);
         assertThat(slabs.allocate(512 << 10).isDirect()).as("half is unused").isTrue();
-        assertThat(records.isSparse()).isFalse();
+        assertThat(records.releasableBytes()).isZero();
 
         for (int i = 0; i < 1500; i++) {
             records.removeHash(KeyedBytes.hash(Ints.toByteArray(i)));
         }
-        assertThat(records.isSparse()).isTrue();
+        assertThat(records.releasableBytes()).isEqualTo(512 << 10);
     }
 
     @Test
-    void clearedMapReleasesItsSlabs() {
+    void releasedMapReturnsItsSlabs() {
         Slabs slabs = new Slabs(17 << 10);
         KeyedBytes records = new KeyedBytes(16 << 10, KeyedBytes.EvictionListener.NONE, slabs);
         for (int pass = 0; pass < 2; pass++) {
@@ -127,7 +127,7 @@ class KeyedBytesTest {
                 records.add(key, KeyedBytes.hash(key), 500);
             }
             assertThat(records.isFull()).isTrue();
-            records.clear();
+            records.release(hash -> {});
         }
         assertThat(slabs.allocate(17 << 10).isDirect()).isTrue();
         assertThat(slabs.allocate(1).isDirect()).as("beyond the limit").isFalse();

@@ -181,6 +181,7 @@ class RecordCacheTest {
             List<KeyVersion> others = IntStream.range(0, 4000)
                     .mapToObj(i -> version("key" + i, i + 3))
                     .toList();
+            spilling.written(version("cold", 1));
             spilling.written(version("kept", 2));
             others.forEach(spilling::written);
             spilling.written(version("kept", 5000));
@@ -189,7 +190,9 @@ class RecordCacheTest {
 
             spilling.invalidate(others);
             spilling.releaseUnused();
+            assertThat(spilling.unusedBytes()).isZero();
             assertThat(spilling.get(Key.of("kept"))).isNull();
+            assertThat(spilling.get(Key.of("cold")).modRevision()).isOne();
         }
     }
 

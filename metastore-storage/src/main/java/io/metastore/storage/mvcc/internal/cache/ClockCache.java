@@ -1,8 +1,8 @@
 package io.metastore.storage.mvcc.internal.cache;
 
-import java.util.ArrayDeque;
-import java.util.Deque;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClockCache<K, V> {
 
-    private static final int ENTRY_BYTES = 128;
+    private static final int ENTRY_BYTES = 160;
     private static final int BYTES_PER_DECLINED_SLOT = 1 << 10;
     private static final int MAX_DECLINED_SLOTS = 1 << 20;
     private static final long REPLACED_BYTES_PER_SECOND = 4 << 20;
@@ -41,7 +41,7 @@ public final class ClockCache<K, V> {
     private final LongSupplier nanoTime;
     private final Map<K, Node<K, V>> nodes = new ConcurrentHashMap<>();
     // Guarded by this.
-    private final Deque<Node<K, V>> clock = new ArrayDeque<>();
+    private final SequencedSet<Node<K, V>> clock = new LinkedHashSet<>();
     private long bytes;
     private double replaceableBytes = REPLACED_BURST_BYTES;
     private long refilledNanos;
@@ -98,6 +98,14 @@ public final class ClockCache<K, V> {
         node.bytes = weight;
     }
 
+    public synchronized void remove(K key) {
+        Node<K, V> node = nodes.remove(key);
+        if (node != null) {
+            clock.remove(node);
+            bytes -= node.bytes;
+        }
+    }
+
     public long maxBytes() {
         return maxBytes;
     }
@@ -126,7 +134,7 @@ public final class ClockCache<K, V> {
             return false;
         }
         while (bytes + weight > maxBytes) {
-            Node<K, V> victim = clock.remove();
+            Node<K, V> victim = clock.removeFirst();
             if (victim.lastUsed - (int) previous >= 0) {
                 clock.add(victim);
                 return false;
@@ -148,7 +156,7 @@ public final class ClockCache<K, V> {
     }
 
     private void advanceClock() {
-        Node<K, V> node = clock.remove();
+        Node<K, V> node = clock.removeFirst();
         if (node.referenced) {
             node.referenced = false;
             clock.add(node);

@@ -91,6 +91,11 @@ public final class ValueLoader {
                 : offer(revision, history.readAll(List.of(revision), true).getFirst());
     }
 
+    /** Frees the value of a version that a compaction erases. */
+    public void erased(long main, long sub) {
+        records.remove(new Revision(main, sub));
+    }
+
     public long bytes() {
         return records.bytes();
     }

@@ -121,6 +121,7 @@ public final class Erasure {
         // reaches its own revision.
         if (record.main() > job.from() && record.supersedes() && record.kind() != RecordHeader.Kind.CREATION) {
             History.erase(batch, record.supersededMain(), record.supersededSub());
+            store.readCaches().values().erased(record.supersededMain(), record.supersededSub());
             released += record.supersededCost();
             erased++;
         }

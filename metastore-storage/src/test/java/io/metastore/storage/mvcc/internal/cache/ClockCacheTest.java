@@ -21,6 +21,17 @@ class ClockCacheTest {
     }
 
     @Test
+    void removedEntriesLeaveRoomAtOnce() {
+        hits(1, CAPACITY);
+        for (int key = 0; key <= CAPACITY; key++) {
+            cache.remove(key);
+        }
+        assertThat(cache.bytes()).isZero();
+        hits(1000, CAPACITY);
+        assertThat(hits(1000, CAPACITY)).isEqualTo(CAPACITY);
+    }
+
+    @Test
     void newWorkingSetIsCachedOnItsSecondPass() {
         hits(1, CAPACITY);
         assertThat(hits(1000, CAPACITY)).isZero();

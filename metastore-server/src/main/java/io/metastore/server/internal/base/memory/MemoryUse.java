@@ -19,6 +19,8 @@ public enum MemoryUse {
     OPERATIONS(Kind.INBOUND, 6),
     LARGE_RESPONSES(Kind.OUTBOUND, 10),
     RESPONSES(Kind.OUTBOUND, 8),
+    /** Held for minutes, so it is apart from the memory that is guaranteed to reads. */
+    SNAPSHOTS(Kind.OUTBOUND, 8),
     EVENTS(Kind.OUTBOUND, 6);
 
     /** A group of memory uses that share one limit. */

@@ -339,7 +339,7 @@ public final class Services {
                 parts.handover(),
                 downgrades,
                 parts.learner(),
-                responses(parts));
+                new ResponseBudget(parts.account(), MemoryUse.SNAPSHOTS));
     }
 
     private static AuthService authService(Parts parts) {

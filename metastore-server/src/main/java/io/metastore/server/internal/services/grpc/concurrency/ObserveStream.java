@@ -14,6 +14,9 @@ import io.metastore.api.rpc.WatchCreateRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.internal.services.grpc.wire.GrpcErrors;
 import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -47,7 +50,13 @@ final class ObserveStream {
     private @Nullable LocalWatch watch;
     private boolean held;
     private boolean stopped;
-    private long reservedBytes;
+    /** The size of each reservation for the last response and the events that are kept. */
+    private final List<Integer> reservations = new ArrayList<>();
+
+    /** The reservation that this stream has waited for, until a response uses it. */
+    private int awaitedBytes;
+
+    private CompletableFuture<Void> memoryTurn = CompletableFuture.completedFuture(null);
     /** Repeats a step whose response the transport could not take. */
     private @Nullable Runnable whenReady;
 
@@ -94,6 +103,7 @@ final class ObserveStream {
             follow(found.getHeader(), found.getKvs(0));
             return;
         }
+        releaseMemory();
         ByteString prefix = LockWaiter.prefix(name);
         watch(
                 WatchCreateRequest.newBuilder()
@@ -161,7 +171,7 @@ final class ObserveStream {
         if (!budget.take(rest.getSerializedSize())) {
             return false;
         }
-        reservedBytes += rest.getSerializedSize();
+        reservations.add(rest.getSerializedSize());
         whenReady = () -> followed(rest);
         return true;
     }
@@ -172,27 +182,43 @@ final class ObserveStream {
             whenReady = again;
             return false;
         }
-        releaseMemory();
         LeaderResponse response =
                 LeaderResponse.newBuilder().setHeader(header).setKv(leader).build();
         int bytes = response.getSerializedSize();
-        if (bytes >= READY_BYTES) {
-            if (!budget.take(bytes)) {
-                stop();
-                client.onError(GrpcErrors.statusOf(budget.refusal(bytes)).asRuntimeException());
-                return false;
+        if (bytes > awaitedBytes) {
+            releaseMemory();
+            if (bytes >= READY_BYTES) {
+                if (!budget.take(bytes)) {
+                    awaitMemory(bytes, again);
+                    return false;
+                }
+                reservations.add(bytes);
             }
-            reservedBytes = bytes;
         }
+        awaitedBytes = 0;
         client.onNext(response);
         return true;
     }
 
+    /** Other clients hold the memory. The response is read again afterwards, so that waiting takes none. */
+    private void awaitMemory(int bytes, Runnable again) {
+        closeWatch();
+        memoryTurn = budget.reserve(bytes);
+        var _ = memoryTurn.thenRun(() -> syncContext.execute(() -> {
+            if (stopped) {
+                budget.give(bytes);
+            } else {
+                reservations.add(bytes);
+                awaitedBytes = bytes;
+                again.run();
+            }
+        }));
+    }
+
     private void releaseMemory() {
-        if (reservedBytes > 0) {
-            budget.give(reservedBytes);
-            reservedBytes = 0;
-        }
+        reservations.forEach(budget::give);
+        reservations.clear();
+        awaitedBytes = 0;
     }
 
     private void watch(WatchCreateRequest.Builder request, Consumer<WatchResponse> events) {
@@ -263,6 +289,7 @@ final class ObserveStream {
 
     private void stop() {
         stopped = true;
+        memoryTurn.cancel(false);
         closeWatch();
     }
 }

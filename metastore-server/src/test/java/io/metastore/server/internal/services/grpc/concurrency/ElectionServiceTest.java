@@ -10,7 +10,14 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.Context;
+import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
+import io.grpc.Server;
+import io.grpc.inprocess.InProcessChannelBuilder;
+import io.grpc.inprocess.InProcessServerBuilder;
+import io.metastore.server.internal.base.memory.MemoryAccount;
+import io.metastore.server.internal.base.memory.MemoryUse;
+import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.CampaignRequest;
@@ -340,6 +347,33 @@ class ElectionServiceTest {
             assertThat(seen.getKv().getValue()).isEqualTo(copyFromUtf8("v" + count++));
         } while (!seen.getKv().getValue().equals(last));
         observer.cancel();
+    }
+
+    @Test
+    void observerWaitsForMemoryThatOtherClientsHold() throws Exception {
+        MemoryAccount account = new MemoryAccount(1 << 20);
+        ResponseBudget budget = new ResponseBudget(account, MemoryUse.RESPONSES);
+        budget.charge(1 << 20);
+        String value = "v".repeat(2000);
+        var _ = election.campaign(candidate("e", 0xa1, value));
+        Server server = InProcessServerBuilder.forName("short-of-memory")
+                .addService(new ElectionService(member.channel(), null, null, budget))
+                .build()
+                .start();
+        ManagedChannel channel =
+                InProcessChannelBuilder.forName("short-of-memory").build();
+        try {
+            Observer observer = new Observer(channel, "e", Integer.MAX_VALUE);
+            Eventually.await(BOUND, () -> "the observer waits", () -> account.share(MemoryUse.RESPONSES).waiting() == 1);
+
+            budget.give(1 << 20);
+            observer.expect("e/a1", value, base + 1);
+            observer.cancel();
+            Eventually.await(BOUND, () -> "its memory is free", () -> budget.held() == 0);
+        } finally {
+            channel.shutdownNow();
+            server.shutdownNow();
+        }
     }
 
     @Test

@@ -32,6 +32,9 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     /** A response takes six times its size on the heap while the transport queues it, and gRPC's default would queue 700. */
     private static final int READY_BYTES = 1 << 10;
 
+    /** Ends a stream whose unread responses keep a part of the shared window. A check follows each stall time, so about 5 s. */
+    static final int MAX_UNREAD_CHECKS = 12;
+
     private static final class Request {
         boolean done;
         boolean setAside;
@@ -67,6 +70,8 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
 
     private boolean requested = true;
     private boolean stallCheckDue;
+    private boolean unreadCheckDue;
+    private int unreadChecks;
     private boolean halfClosed;
     private boolean closed;
 
@@ -160,6 +165,10 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
             Request first = inOrder.element();
             afterStall.execute(() -> run(() -> setAsideIfFirst(first)));
         }
+        if (unsent.size() > RenewalWindows.GUARANTEED && !unreadCheckDue) {
+            unreadCheckDue = true;
+            afterStall.execute(() -> run(this::failIfUnread));
+        }
         boolean reading = !closed && !halfClosed;
         if (reading && !requested && client.isReady() && window.tryResize(held + 1)) {
             requested = true;
@@ -170,6 +179,15 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
         if (halfClosed && held == 0 && !closed) {
             close();
             client.onCompleted();
+        }
+    }
+
+    private void failIfUnread() {
+        unreadCheckDue = false;
+        if (++unreadChecks > MAX_UNREAD_CHECKS) {
+            fail(Status.UNAVAILABLE
+                    .withDescription("the client does not read its keep-alive responses")
+                    .asRuntimeException());
         }
     }
 
@@ -202,6 +220,7 @@ final class KeepAliveStream implements StreamObserver<LeaseKeepAliveRequest> {
     private void send() {
         while (!unsent.isEmpty() && client.isReady()) {
             held--;
+            unreadChecks = 0;
             client.onNext(unsent.remove());
         }
     }

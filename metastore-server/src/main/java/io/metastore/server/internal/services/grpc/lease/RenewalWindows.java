@@ -7,7 +7,7 @@ import java.util.concurrent.Semaphore;
  * more than it leaves to the others.
  */
 public final class RenewalWindows {
-    private static final int GUARANTEED = 8;
+    static final int GUARANTEED = 8;
 
     /** A request with its peer call and its futures. */
     private static final int REQUEST_BYTES = 1 << 10;

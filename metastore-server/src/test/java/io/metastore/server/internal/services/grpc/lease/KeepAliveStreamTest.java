@@ -21,6 +21,7 @@ class KeepAliveStreamTest {
     private final RenewalWindows windows = new RenewalWindows(2000);
     private int requested;
     private boolean completed;
+    private Throwable failure;
     private int readyThreshold = 32 << 10; // gRPC's default
     private boolean clientReads = true;
     private Runnable onReady = () -> {};
@@ -101,6 +102,26 @@ class KeepAliveStreamTest {
         assertThat(responses).hasSize(window).isSorted();
     }
 
+    @Test
+    void clientThatReadsNothingLosesItsStreamAndItsWindow() {
+        clientReads = false;
+        int window = fill(open(), 0);
+        finish(LongStream.range(0, window).toArray());
+
+        for (int check = 0; check < 3 * KeepAliveStream.MAX_UNREAD_CHECKS; check++) {
+            stallChecks.removeFirst().run();
+            readyThreshold += 50;
+            onReady.run();
+        }
+        assertThat(failure).as("a slow client").isNull();
+
+        while (!stallChecks.isEmpty()) {
+            stallChecks.removeFirst().run();
+        }
+        assertThat(failure).hasMessageStartingWith("UNAVAILABLE");
+        assertThat(windows.open().tryResize(2000)).isTrue();
+    }
+
     private KeepAliveStream open() {
         return new KeepAliveStream(
                 new Call(),
@@ -153,8 +174,8 @@ class KeepAliveStreamTest {
         }
 
         @Override
-        public void onError(Throwable failure) {
-            throw new AssertionError(failure);
+        public void onError(Throwable cause) {
+            failure = cause;
         }
 
         @Override

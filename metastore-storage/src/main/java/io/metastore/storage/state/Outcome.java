@@ -31,8 +31,9 @@ public sealed interface Outcome {
 
     /**
      * The command took effect as on every member, but this one has no memory for the response.
+     * @param writtenRevision the revision of its changes, or 0 if it changed no key
      */
-    record Unanswered(ResponseTooLargeException why) implements Outcome {
+    record Unanswered(ResponseTooLargeException why, long writtenRevision) implements Outcome {
         @Override
         public Applied orThrow() {
             throw why;

@@ -52,6 +52,7 @@ public final class StateTxn {
     private final StandbySteps standby;
     private long index;
     private long term;
+    private long revisionBefore;
     private final ResponseTooLargeException responseNotNeeded = new ResponseTooLargeException(1, 0);
     private boolean responds = true;
     // Set if the current command's response is too large to build.
@@ -78,6 +79,7 @@ public final class StateTxn {
         term = entryTerm;
         responseFailure = responds ? null : responseNotNeeded;
         keys.begin();
+        revisionBefore = keys.revision();
     }
 
     void limitResponses(long maxBytes) {
@@ -121,7 +123,7 @@ public final class StateTxn {
 
     Outcome applied(ResponseBody body) {
         if (responseFailure != null) {
-            return new Outcome.Unanswered(responseFailure);
+            return new Outcome.Unanswered(responseFailure, keys.revision() > revisionBefore ? keys.revision() : 0);
         }
         return new Outcome.Applied(keys.revision(), body);
     }

@@ -79,7 +79,7 @@ class LargeCommandTest {
                     .hasSize(KEYS)
                     .isSorted();
         } else {
-            assertThat(outcome).isInstanceOf(Outcome.Unanswered.class);
+            assertThat(((Outcome.Unanswered) outcome).writtenRevision()).isEqualTo(machine.state.store().currentRevision());
         }
     }
 }

@@ -247,23 +247,24 @@ public final class Applier implements ReplicatedStateMachine {
         List<Outcome> outcomes = new ArrayList<>(commands.size());
         for (Command command : commands) {
             state.limitResponses(Math.max(1, maxAnswerBytes - answerBytes));
+            long revisionBefore = state.pendingRevision();
             Outcome outcome = state.apply(command, entry.index(), entry.term());
             long start = clock;
             applied(command, outcome);
             proposal.executed(outcomes.size(), entry, clock - start);
-            outcomes.add(withinBounds(outcome));
+            outcomes.add(withinBounds(outcome, revisionBefore));
         }
         return outcomes;
     }
 
     /** Limits the total size of a batch's responses, which may each fit in memory but not all together. */
-    private Outcome withinBounds(Outcome outcome) {
+    private Outcome withinBounds(Outcome outcome, long revisionBefore) {
         if (!(outcome instanceof Outcome.Applied applied)) {
             return outcome;
         }
         long bytes = answerBytes + applied.body().size();
         if (bytes > maxAnswerBytes) {
-            return new Outcome.Unanswered(new ResponseTooLargeException(bytes, maxAnswerBytes));
+            return new Outcome.Unanswered(new ResponseTooLargeException(bytes, maxAnswerBytes), applied.revision() > revisionBefore ? applied.revision() : 0);
         }
         answerBytes = bytes;
         return outcome;

@@ -22,7 +22,7 @@ public interface Requester {
     /** Any thread. */
     boolean isWaiting();
 
-    /** Receives the outcome of a write that this member applies after it has timed out; null if nobody needs that. */
+    /** Receives the outcome of a write even if its call fails, also after a timeout; null if nobody needs that. */
     default @Nullable Consumer<Outcome> lateListener() {
         return null;
     }

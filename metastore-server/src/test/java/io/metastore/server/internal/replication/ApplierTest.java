@@ -74,6 +74,7 @@ class ApplierTest {
             assertThat(outcomes)
                     .extracting(outcome -> outcome instanceof Outcome.Applied)
                     .containsExactly(true, true, false, true);
+            assertThat(((Outcome.Unanswered) outcomes.get(2)).writtenRevision()).isEqualTo(4);
             assertThat(state.store().currentRevision()).isEqualTo(5);
         }
     }

@@ -51,7 +51,7 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
         waiting.run(
                 waiter,
                 client,
-                () -> self.leaseOrNew(request.getLease()).thenCompose(lease -> campaign(self, waiter, request, lease)));
+                () -> self.withLease(request.getLease(), lease -> campaign(self, waiter, request, lease)));
     }
 
     /**

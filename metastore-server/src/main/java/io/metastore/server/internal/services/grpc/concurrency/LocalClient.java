@@ -22,6 +22,7 @@ import io.metastore.api.rpc.KVGrpc;
 import io.metastore.api.rpc.LeaseGrantRequest;
 import io.metastore.api.rpc.LeaseGrantResponse;
 import io.metastore.api.rpc.LeaseGrpc;
+import io.metastore.api.rpc.LeaseRevokeRequest;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.RequestOp;
@@ -40,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,10 +99,11 @@ final class LocalClient {
     }
 
     /**
-     * Runs a waiter's first write, a transaction that succeeds if it creates the key. If that write times out, the key may
+     * Runs a waiter's first write, a transaction that succeeds if it creates the key. If that call fails, the key may
      * be a retry's, which holds the lock with it. So it is withdrawn only once this member has seen the write create it.
      */
     CompletableFuture<TxnResponse> enqueue(ByteString name, ByteString key, TxnRequest request) {
+        CompletableFuture<Outcome> tookEffect = new CompletableFuture<>();
         Requester waiter = new Requester() {
             @Override
             public boolean isWaiting() {
@@ -110,13 +113,29 @@ final class LocalClient {
             @Override
             public Consumer<Outcome> lateListener() {
                 return outcome -> {
-                    if (outcome instanceof Outcome.Applied applied && hasSucceeded(applied)) {
-                        attemptUntilDone(new QueueKey(name, key, applied.revision())::withdrawUnlessShared);
+                    if (!(outcome instanceof Outcome.Rejected)) {
+                        tookEffect.complete(outcome);
                     }
                 };
             }
         };
-        return new LocalClient(channel, asMember, waiter, timer).txn(request);
+        return new LocalClient(channel, asMember, waiter, timer).txn(request).whenComplete((response, failure) -> {
+            if (failure != null) {
+                var _ = tookEffect.thenAccept(outcome -> withdrawIfCreated(name, key, outcome));
+            }
+        });
+    }
+
+    /** A write that has only rewritten the key has another revision than the key's creation, so it withdraws nothing. */
+    private void withdrawIfCreated(ByteString name, ByteString key, Outcome outcome) {
+        long revision = switch (outcome) {
+            case Outcome.Applied applied -> hasSucceeded(applied) ? applied.revision() : 0;
+            case Outcome.Unanswered lost -> lost.writtenRevision();
+            case Outcome.Rejected _ -> 0;
+        };
+        if (revision > 0) {
+            attemptUntilDone(new QueueKey(name, key, revision)::withdrawUnlessShared);
+        }
     }
 
     private static boolean hasSucceeded(Outcome.Applied txn) {
@@ -219,6 +238,26 @@ final class LocalClient {
                                         .build())
                         .thenApply(LeaseGrantResponse::getID)
                 : CompletableFuture.completedFuture(lease);
+    }
+
+    /**
+     * Runs a call with the given lease, or with a new one. An outage revokes a new lease, because its client does not know it, and
+     * a Raft snapshot can hide from this member that the call has created a key.
+     */
+    <T> CompletableFuture<T> withLease(long lease, LongFunction<CompletableFuture<T>> call) {
+        return lease != Lease.NONE
+                ? call.apply(lease)
+                : leaseOrNew(lease)
+                        .thenCompose(granted -> call.apply(granted)
+                                .whenComplete((response, failure) ->
+                                        repeatAfterOutage(failure, member -> member.revoke(granted))));
+    }
+
+    private CompletableFuture<Void> revoke(long lease) {
+        return call(
+                        LeaseGrpc.getLeaseRevokeMethod(),
+                        LeaseRevokeRequest.newBuilder().setID(lease).build())
+                .thenAccept(revoked -> {});
     }
 
     /**

@@ -43,8 +43,7 @@ public final class LockService extends LockGrpc.LockImplBase {
         waiting.run(
                 waiter,
                 client,
-                () -> self.leaseOrNew(request.getLease())
-                        .thenCompose(lease -> lock(self, waiter, request.getName(), lease)));
+                () -> self.withLease(request.getLease(), lease -> lock(self, waiter, request.getName(), lease)));
     }
 
     private static CompletableFuture<LockResponse> lock(

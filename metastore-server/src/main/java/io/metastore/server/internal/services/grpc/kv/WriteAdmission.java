@@ -239,6 +239,10 @@ public final class WriteAdmission {
         @Override
         public void applied(Outcome outcome) {
             copies.release(copiedBytes);
+            Consumer<Outcome> observer = lateListener();
+            if (observer != null) {
+                observer.accept(outcome);
+            }
             AuthState outdated = identifiedBy;
             switch (outcome) {
                 case Outcome.Applied applied -> responder.respond(applied, answer);

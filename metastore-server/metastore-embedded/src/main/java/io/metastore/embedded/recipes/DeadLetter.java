@@ -14,7 +14,10 @@ public final class DeadLetter {
         this.error = error;
     }
 
-    /** Returns the ID for {@link WorkQueue#replay} and {@link WorkQueue#remove}. It is the job's, with a suffix if an earlier letter had that. */
+    /**
+     * Returns the ID for {@code queue.replay(id)} and {@code queue.deadLetters().remove(id)}. It is the job's, with a suffix if an
+     * earlier letter had that.
+     */
     public String id() {
         return id;
     }

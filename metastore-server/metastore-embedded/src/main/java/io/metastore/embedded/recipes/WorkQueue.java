@@ -102,7 +102,7 @@ public final class WorkQueue implements AutoCloseable {
 
     /**
      * Adds a job together with a transaction's other writes. The transaction fails with {@link QueueFullException} if the store is
-     * nearly full, unless it completes a job.
+     * nearly full, unless it completes a job. An ID loses the suffix {@code ~letter~NUMBER}, which is reserved for dead letters.
      *
      * @return false if the queue has a job with this ID, also a running one. That job stays as it is, and this value is dropped.
      * @throws IllegalArgumentException if the transaction has another namespace than this queue

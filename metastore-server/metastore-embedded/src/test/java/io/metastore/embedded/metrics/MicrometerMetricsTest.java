@@ -95,6 +95,18 @@ class MicrometerMetricsTest {
         }
     }
 
+    @Test
+    void taskThatReplacesAnotherKeepsTheMetric() throws Exception {
+        try (MetaStore store = MetaStore.inMemory().metrics(sink).start()) {
+            PeriodicTask old = PeriodicTask.start(store.client(), "report", Duration.ofDays(10_000), () -> {});
+            try (PeriodicTask _ = PeriodicTask.start(store.client(), "report", Duration.ofMillis(100), () -> {})) {
+                old.close();
+                double closed = System.currentTimeMillis() / 1000.0;
+                await(() -> lastSuccess() > closed);
+            }
+        }
+    }
+
     private double lastSuccess() {
         return registry.get("metastore_task_last_success_seconds")
                 .tag("task", "report")

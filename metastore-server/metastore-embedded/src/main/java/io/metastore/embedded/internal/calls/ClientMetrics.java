@@ -1,16 +1,19 @@
 package io.metastore.embedded.internal.calls;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.metastore.embedded.client.ConnectionState;
 import io.metastore.embedded.metrics.MetricsSink;
 import io.metastore.embedded.metrics.MetricsSink.Kind;
 import io.metastore.internal.remote.CallListener;
-import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.DoubleAdder;
@@ -42,13 +45,16 @@ public final class ClientMetrics implements CallListener, AutoCloseable {
 
     private record Series(Family family, String method, Status.@Nullable Code code) {}
 
+    /** A series shows its newest source. It has two while a recipe replaces another of the same name. */
+    private record Meter(Deque<DoubleSupplier> sources, Runnable removal) {}
+
     private final MetricsSink sink;
     private final Executor application;
     private final String client = String.valueOf(CLIENTS.incrementAndGet());
     private final Map<Series, DoubleAdder> counters = new ConcurrentHashMap<>();
 
     // Guarded by this.
-    private final List<Runnable> removals = new ArrayList<>();
+    private final Map<List<Object>, Meter> meters = new HashMap<>();
     private boolean closed;
 
     /** Registers counters on a listener's thread, because the sink is application code. */
@@ -109,26 +115,33 @@ public final class ClientMetrics implements CallListener, AutoCloseable {
         }
         Map<String, String> all = new HashMap<>(tags);
         all.put("client", client);
+        List<Object> id = List.of(name, all);
         try {
-            Runnable removal = sink.register(kind, name, description, all, value);
-            removals.add(removal);
-            return () -> remove(removal);
+            Meter meter = meters.computeIfAbsent(id, _ -> {
+                Deque<DoubleSupplier> sources = new ConcurrentLinkedDeque<>();
+                DoubleSupplier newest = () -> requireNonNullElse(sources.peekLast(), value).getAsDouble();
+                return new Meter(sources, sink.register(kind, name, description, all, newest));
+            });
+            meter.sources().add(value);
+            return () -> remove(id, value);
         } catch (RuntimeException rejected) {
             LOG.warn("the application's registry rejected a meter name={}", name, rejected);
             return () -> {};
         }
     }
 
-    private synchronized void remove(Runnable removal) {
-        if (removals.remove(removal)) {
-            removal.run();
+    private synchronized void remove(List<Object> id, DoubleSupplier source) {
+        Meter meter = meters.get(id);
+        if (meter != null && meter.sources().remove(source) && meter.sources().isEmpty()) {
+            meters.remove(id);
+            meter.removal().run();
         }
     }
 
     @Override
     public synchronized void close() {
         closed = true;
-        removals.forEach(Runnable::run);
-        removals.clear();
+        meters.values().forEach(meter -> meter.removal().run());
+        meters.clear();
     }
 }

@@ -41,6 +41,7 @@ public final class Registration extends Recipe {
     private long modRevision;
 
     private volatile boolean stopped;
+    private volatile boolean released;
 
     // Guarded by this.
     private byte[] value;
@@ -92,7 +93,7 @@ public final class Registration extends Recipe {
             stored = updates.add();
         }
         outdated.complete(true);
-        if (stopped) {
+        if (released || (stopped && runs.isPaused())) {
             rejectUpdate();
         }
         return stored;
@@ -131,7 +132,7 @@ public final class Registration extends Recipe {
 
     @Override
     void runOnce() {
-        announce(runs, this::register, this::release);
+        announce(runs, this::register, this::deregister);
     }
 
     private void register() {
@@ -211,6 +212,11 @@ public final class Registration extends Recipe {
 
     @Override
     void release() {
+        released = true;
+        deregister();
+    }
+
+    private void deregister() {
         stopped = true;
         rejectUpdate();
         Lease current = lease;

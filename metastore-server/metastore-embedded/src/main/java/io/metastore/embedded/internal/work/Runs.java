@@ -100,6 +100,10 @@ public final class Runs {
         leaveGroupIfDone();
     }
 
+    public synchronized boolean isPaused() {
+        return paused;
+    }
+
     public synchronized boolean isClosed() {
         return closed;
     }

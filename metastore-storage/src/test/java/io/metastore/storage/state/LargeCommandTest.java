@@ -79,7 +79,8 @@ class LargeCommandTest {
                     .hasSize(KEYS)
                     .isSorted();
         } else {
-            assertThat(((Outcome.Unanswered) outcome).writtenRevision()).isEqualTo(machine.state.store().currentRevision());
+            assertThat(((Outcome.Unanswered) outcome).writtenRevision())
+                    .isEqualTo(machine.state.store().currentRevision());
         }
     }
 }

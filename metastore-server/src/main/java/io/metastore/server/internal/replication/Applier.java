@@ -264,7 +264,9 @@ public final class Applier implements ReplicatedStateMachine {
         }
         long bytes = answerBytes + applied.body().size();
         if (bytes > maxAnswerBytes) {
-            return new Outcome.Unanswered(new ResponseTooLargeException(bytes, maxAnswerBytes), applied.revision() > revisionBefore ? applied.revision() : 0);
+            return new Outcome.Unanswered(
+                    new ResponseTooLargeException(bytes, maxAnswerBytes),
+                    applied.revision() > revisionBefore ? applied.revision() : 0);
         }
         answerBytes = bytes;
         return outcome;

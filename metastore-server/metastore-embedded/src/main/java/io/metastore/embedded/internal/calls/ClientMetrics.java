@@ -119,7 +119,8 @@ public final class ClientMetrics implements CallListener, AutoCloseable {
         try {
             Meter meter = meters.computeIfAbsent(id, _ -> {
                 Deque<DoubleSupplier> sources = new ConcurrentLinkedDeque<>();
-                DoubleSupplier newest = () -> requireNonNullElse(sources.peekLast(), value).getAsDouble();
+                DoubleSupplier newest =
+                        () -> requireNonNullElse(sources.peekLast(), value).getAsDouble();
                 return new Meter(sources, sink.register(kind, name, description, all, newest));
             });
             meter.sources().add(value);

@@ -88,10 +88,12 @@ public final class HeapSizer {
      * @param unusedNative the bytes of cache that deleted keys have left
      * @param releaseNative frees native memory when the load is over, before the full GC; must not block
      */
-    public static Optional<HeapSizer> ofProcess(BooleanSupplier largeRequest, LongSupplier unusedNative, Runnable releaseNative) {
+    public static Optional<HeapSizer> ofProcess(
+            BooleanSupplier largeRequest, LongSupplier unusedNative, Runnable releaseNative) {
         int cores = Runtime.getRuntime().availableProcessors();
         return Boolean.getBoolean("metastore.heap.elastic")
-                ? HotSpotHeap.ifSerial().map(heap -> new HeapSizer(heap, cores, largeRequest, unusedNative, releaseNative))
+                ? HotSpotHeap.ifSerial()
+                        .map(heap -> new HeapSizer(heap, cores, largeRequest, unusedNative, releaseNative))
                 : Optional.empty();
     }
 

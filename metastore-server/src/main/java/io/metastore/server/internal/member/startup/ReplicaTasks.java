@@ -67,7 +67,10 @@ final class ReplicaTasks {
                             () -> keeper.tick(context.caughtUp().isDone())));
         }
         threads.repeat(MemberListFlusher.INTERVAL, members::tick);
-        HeapSizer.ofProcess(() -> replica.applier().hasWorkedFor(LONG_APPLY), state.store()::unusedMemoryBytes, this::releaseNativeMemory)
+        HeapSizer.ofProcess(
+                        () -> replica.applier().hasWorkedFor(LONG_APPLY),
+                        state.store()::unusedMemoryBytes,
+                        this::releaseNativeMemory)
                 .ifPresent(sizer -> threads.repeat(HeapSizer.INTERVAL, sizer::tick));
     }
 

@@ -13,12 +13,9 @@ import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.Server;
+import io.grpc.Status;
 import io.grpc.inprocess.InProcessChannelBuilder;
 import io.grpc.inprocess.InProcessServerBuilder;
-import io.metastore.server.internal.base.memory.MemoryAccount;
-import io.metastore.server.internal.base.memory.MemoryUse;
-import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
-import io.grpc.Status;
 import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.CampaignRequest;
 import io.metastore.api.rpc.CampaignResponse;
@@ -37,7 +34,10 @@ import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.api.rpc.ResignRequest;
 import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.internal.base.memory.MemoryAccount;
+import io.metastore.server.internal.base.memory.MemoryUse;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
+import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.server.process.Eventually;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -364,7 +364,10 @@ class ElectionServiceTest {
                 InProcessChannelBuilder.forName("short-of-memory").build();
         try {
             Observer observer = new Observer(channel, "e", Integer.MAX_VALUE);
-            Eventually.await(BOUND, () -> "the observer waits", () -> account.share(MemoryUse.RESPONSES).waiting() == 1);
+            Eventually.await(
+                    BOUND,
+                    () -> "the observer waits",
+                    () -> account.share(MemoryUse.RESPONSES).waiting() == 1);
 
             budget.give(1 << 20);
             observer.expect("e/a1", value, base + 1);

@@ -21,6 +21,8 @@ public enum MemoryUse {
     RESPONSES(Kind.OUTBOUND, 8),
     /** Held for minutes, so it is apart from the memory that is guaranteed to reads. */
     SNAPSHOTS(Kind.OUTBOUND, 8),
+    /** An observer holds this while it reads the leader, so it is apart from the memory that this read needs. */
+    OBSERVERS(Kind.OUTBOUND, 4),
     EVENTS(Kind.OUTBOUND, 6);
 
     /** A group of memory uses that share one limit. */

@@ -185,7 +185,7 @@ final class ObserveStream {
         LeaderResponse response =
                 LeaderResponse.newBuilder().setHeader(header).setKv(leader).build();
         int bytes = response.getSerializedSize();
-        if (bytes > awaitedBytes) {
+        if (bytes > awaitedBytes || bytes < READY_BYTES) {
             releaseMemory();
             if (bytes >= READY_BYTES) {
                 if (!budget.take(bytes)) {

@@ -34,7 +34,11 @@ public final class ResponseBudget {
 
     /** @param use the memory category for messages that are not large */
     public ResponseBudget(MemoryAccount account, MemoryUse use) {
-        this.large = account.share(MemoryUse.LARGE_RESPONSES);
+        this(account, use, MemoryUse.LARGE_RESPONSES);
+    }
+
+    public ResponseBudget(MemoryAccount account, MemoryUse use, MemoryUse largeUse) {
+        this.large = account.share(largeUse);
         this.others = account.share(use);
         this.maxJsonBytes = maxJsonBytes(account);
     }

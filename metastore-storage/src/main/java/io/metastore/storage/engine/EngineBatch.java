@@ -8,7 +8,8 @@ public interface EngineBatch {
     void put(Bucket bucket, byte[] key, byte[] value);
 
     /**
-     * Puts a value given in two parts, using {@code headLength} bytes of the first.
+     * Puts a value given in two parts, using {@code headLength} bytes of the first. {@code rest} must not change until the batch
+     * is cleared.
      */
     void put(Bucket bucket, byte[] key, byte[] head, int headLength, byte[] rest);
 

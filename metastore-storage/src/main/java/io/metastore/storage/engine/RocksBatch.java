@@ -16,10 +16,13 @@ final class RocksBatch implements EngineBatch {
     private static final byte TAG_DELETION = 4;
     private static final byte TAG_VALUE = 5;
     private static final int MAX_KEPT_BYTES = 4 << 20;
+    /** A longer value stays in its own array until the batch is serialized, which saves one copy. */
+    private static final int MAX_COPIED_BYTES = 64 << 10;
+
     private static final int MAX_BYTES = Integer.MAX_VALUE - 8;
 
     /**
-     * The filled buffers before {@code bytes}, so that a large batch is not copied each time it
+     * The filled buffers and long values before {@code bytes}, so that a large batch is not copied each time it
      * grows.
      */
     private final List<byte[]> full = new ArrayList<>();
@@ -40,10 +43,18 @@ final class RocksBatch implements EngineBatch {
     @Override
     public void put(Bucket bucket, byte[] key, byte[] head, int headLength, byte[] rest) {
         int length = headLength + rest.length;
-        begin(TAG_VALUE, bucket, key, length);
+        boolean isCopied = rest.length <= MAX_COPIED_BYTES;
+        begin(TAG_VALUE, bucket, key, isCopied ? length : headLength);
         number(length);
         append(head, headLength);
-        append(rest, rest.length);
+        if (isCopied) {
+            append(rest, rest.length);
+        } else {
+            requireRoom((long) end + rest.length + bytes.length);
+            sealBuffer();
+            full.add(rest);
+            fullBytes += rest.length;
+        }
     }
 
     @Override
@@ -129,16 +140,24 @@ final class RocksBatch implements EngineBatch {
             return;
         }
         if (bytes.length >= MAX_KEPT_BYTES) {
-            full.add(Arrays.copyOf(bytes, end));
-            fullBytes += end;
-            end = 0;
+            sealBuffer();
         }
         long length = end + added <= bytes.length ? bytes.length : Math.max(end + added, 2L * bytes.length);
-        if (fullBytes + length > MAX_BYTES) {
-            throw new EngineException("a batch of more than 2 GiB");
-        }
+        requireRoom(length);
         if (length > bytes.length) {
             bytes = Arrays.copyOf(bytes, (int) length);
+        }
+    }
+
+    private void sealBuffer() {
+        full.add(Arrays.copyOf(bytes, end));
+        fullBytes += end;
+        end = 0;
+    }
+
+    private void requireRoom(long length) {
+        if (fullBytes + length > MAX_BYTES) {
+            throw new EngineException("a batch of more than 2 GiB");
         }
     }
 }

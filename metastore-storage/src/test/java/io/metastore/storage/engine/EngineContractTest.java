@@ -70,6 +70,22 @@ abstract class EngineContractTest {
     }
 
     @Test
+    void longValuesKeepTheirPlaceInABatch() {
+        String rest = "0123456789".repeat(20_000);
+        EngineBatch batch = engine.newBatch();
+        for (String key : List.of("a", "b")) {
+            batch.put(Bucket.KV, bytes(key), bytes(key + "--"), 1, bytes(rest));
+        }
+        batch.delete(Bucket.KV, bytes("a"));
+        batch.put(Bucket.KV, bytes("c"), bytes("c--"), 1, bytes(rest));
+        engine.write(batch);
+
+        assertThat(engine.get(Bucket.KV, bytes("a"))).isNull();
+        assertThat(engine.get(Bucket.KV, bytes("b"))).isEqualTo(bytes("b" + rest));
+        assertThat(engine.get(Bucket.KV, bytes("c"))).isEqualTo(bytes("c" + rest));
+    }
+
+    @Test
     void clearDiscardsEarlierOperations() {
         EngineBatch batch = engine.newBatch();
         batch.put(Bucket.KV, bytes("a"), new byte[5 << 20]);

@@ -201,7 +201,11 @@ public final class Services {
         for (BindableService service : List.of(
                 clusterService(parts),
                 new LockService(parts.self(), waiting, parts.pools().timer()),
-                new ElectionService(parts.self(), waiting, parts.pools().timer(), new ResponseBudget(parts.account(), MemoryUse.OBSERVERS, MemoryUse.OBSERVERS)))) {
+                new ElectionService(
+                        parts.self(),
+                        waiting,
+                        parts.pools().timer(),
+                        new ResponseBudget(parts.account(), MemoryUse.OBSERVERS, MemoryUse.OBSERVERS)))) {
             usual.add(ServerInterceptors.intercept(service, accessWithCredentials, checks));
         }
         usual.forEach(service ->

@@ -11,7 +11,7 @@ import org.slf4j.LoggerFactory;
  * would fill up however little data there is. Thread-safe.
  */
 final class EarlyFlush {
-    private static final long MIN_BYTES = 16L << 20;
+    private static final long MIN_BYTES = 8L << 20;
     private static final long BYTES_PER_CHECK = 1L << 20;
     private static final Logger LOG = LoggerFactory.getLogger(EarlyFlush.class);
 

@@ -21,8 +21,8 @@ class EarlyFlushTest {
     void memtablesFollowTheSizeOfTheStore(@TempDir Path directory) throws Exception {
         new Random(1).nextBytes(value);
         try (RocksDatabase database = RocksDatabase.open(directory, EngineConfig.DEFAULT)) {
-            assertThat(peakWhileWriting(database, 30)).isBetween(15L * MIB, 18L * MIB);
-            peakWhileWriting(database, 30);
+            assertThat(peakWhileWriting(database, 15)).isBetween(7L * MIB, 10L * MIB);
+            peakWhileWriting(database, 45);
             assertThat(peakWhileWriting(database, 50)).isGreaterThan(22L * MIB);
         }
     }

@@ -10,9 +10,9 @@ import java.util.function.LongSupplier;
  * before the heap reaches its maximum, so this class starts one in three cases:
  *
  * <ul>
- *   <li>The member has become busy. The young generation grows to the size of the live data, plus as much again per core,
+ *   <li>The member has become busy. The young generation grows to the size of the live data for every two cores,
  *       because each core allocates and all wait for every young GC.
- *   <li>The old generation has tripled since the last full GC.
+ *   <li>The old generation has doubled since the last full GC.
  *   <li>The load is light, and the heap has grown or the record cache has emptied.
  * </ul>
  *
@@ -28,8 +28,8 @@ public final class HeapSizer {
 
     private static final int SHRUNK_FREE_PERCENT = 10;
     private static final int LIGHT_FREE_PERCENT = 30;
-    private static final int MAX_FREE_PERCENT = 90;
-    private static final int OLD_GROWTH_FACTOR = 3;
+    private static final int MAX_FREE_PERCENT = 95;
+    private static final int OLD_GROWTH_FACTOR = 2;
     private static final long WORTH_RELEASING_BYTES = 16L << 20;
 
     /** Full GCs take at most 5 % of the time. */
@@ -48,7 +48,7 @@ public final class HeapSizer {
 
         boolean canGrowYoung();
 
-        /** Sets the free share of the old generation after a full GC. The young generation gets the old one's size. */
+        /** Sets the free share of the old generation after a full GC. The young generation gets half the old one's size. */
         void setFreePercent(int percent);
 
         /** Runs a full GC, and returns its pause. */
@@ -73,7 +73,7 @@ public final class HeapSizer {
 
     HeapSizer(Heap heap, int cores, BooleanSupplier largeRequest, LongSupplier unusedNative, Runnable releaseNative) {
         this.heap = heap;
-        this.busyFreePercent = Math.min(MAX_FREE_PERCENT, 100 * cores / (cores + 1));
+        this.busyFreePercent = Math.min(MAX_FREE_PERCENT, 100 - 100 / Math.max(2, cores));
         this.largeRequest = largeRequest;
         this.unusedNative = unusedNative;
         this.releaseNative = releaseNative;

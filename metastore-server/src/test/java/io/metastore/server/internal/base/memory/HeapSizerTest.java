@@ -60,7 +60,7 @@ class HeapSizerTest {
         public Duration collect() {
             old = live;
             oldCapacity = live * 100 / (100 - freePercent);
-            young = Math.min(MAX_YOUNG, oldCapacity);
+            young = Math.clamp(oldCapacity / 2, 10 * MIB, MAX_YOUNG);
             actions.add("collect");
             return pause;
         }
@@ -91,7 +91,7 @@ class HeapSizerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 30", "2, 44", "4, 75", "64, 150"})
+    @CsvSource({"1, 15", "2, 15", "4, 30", "64, 150"})
     void growsOnceUnderLoadByTheCores(int cores, long youngMib) {
         sizer = sizer(cores);
         run(100, HEAVY, 0);
@@ -120,7 +120,7 @@ class HeapSizerTest {
     void garbageStaysWithinAMultipleOfTheLiveData() {
         for (int second = 0; second < 100; second++) {
             run(1, HEAVY, 10);
-            assertThat(heap.old).isLessThanOrEqualTo(48 * MIB);
+            assertThat(heap.old).isLessThanOrEqualTo(32 * MIB);
         }
     }
 

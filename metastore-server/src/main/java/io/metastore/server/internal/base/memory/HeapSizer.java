@@ -10,8 +10,8 @@ import java.util.function.LongSupplier;
  * before the heap reaches its maximum, so this class starts one in three cases:
  *
  * <ul>
- *   <li>The member has become busy. The young generation grows to the size of the live data for every two cores,
- *       because each core allocates and all wait for every young GC.
+ *   <li>The member has become busy. The young generation grows to half the size of the live data, plus as much again per
+ *       core, because each core allocates and all wait for every young GC.
  *   <li>The old generation has doubled since the last full GC.
  *   <li>The load is light, and the heap has grown or the record cache has emptied.
  * </ul>
@@ -73,7 +73,7 @@ public final class HeapSizer {
 
     HeapSizer(Heap heap, int cores, BooleanSupplier largeRequest, LongSupplier unusedNative, Runnable releaseNative) {
         this.heap = heap;
-        this.busyFreePercent = Math.min(MAX_FREE_PERCENT, 100 - 100 / Math.max(2, cores));
+        this.busyFreePercent = Math.min(MAX_FREE_PERCENT, 100 * cores / (cores + 1));
         this.largeRequest = largeRequest;
         this.unusedNative = unusedNative;
         this.releaseNative = releaseNative;

@@ -91,7 +91,7 @@ class HeapSizerTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 15", "2, 15", "4, 30", "64, 150"})
+    @CsvSource({"1, 15", "2, 22", "4, 37", "64, 150"})
     void growsOnceUnderLoadByTheCores(int cores, long youngMib) {
         sizer = sizer(cores);
         run(100, HEAVY, 0);

@@ -101,15 +101,18 @@ public final class HeapSizer {
     public void tick() {
         sinceCollection = sinceCollection.plus(INTERVAL);
         backlog = Math.clamp(backlog + heap.takeAllocatedBytes() - LIGHT_BYTES_PER_TICK, 0, BUSY_BYTES);
-        busy = backlog == BUSY_BYTES || (busy && backlog > 0);
+        long oldBytes = heap.oldBytes();
+        liveBytes = Math.min(liveBytes, oldBytes); // the JVM runs full GCs too
+        boolean hasGarbage = oldBytes > OLD_GROWTH_FACTOR * Math.max(liveBytes, WORTH_RELEASING_BYTES);
+        // A full GC early in a load must grow the young generation, or it would promote much until the next one is
+        // allowed.
+        busy = backlog >= (hasGarbage ? BUSY_BYTES / 4 : BUSY_BYTES) || (busy && backlog > 0);
         if (largeRequest.getAsBoolean()) {
             // Its objects are live. If the JVM starts a full GC, let it grow the heap enough to avoid another.
             heap.setFreePercent(MAX_FREE_PERCENT);
             return;
         }
         heap.setFreePercent(busy ? busyFreePercent : LIGHT_FREE_PERCENT);
-        long oldBytes = heap.oldBytes();
-        liveBytes = Math.min(liveBytes, oldBytes); // the JVM runs full GCs too
         boolean grows = busy && !grown && heap.canGrowYoung();
         if (backlog == 0
                 && heap.committedBytes() + unusedNative.getAsLong() > shrunkBytes + WORTH_RELEASING_BYTES
@@ -118,8 +121,7 @@ public final class HeapSizer {
             heap.setFreePercent(SHRUNK_FREE_PERCENT);
             collect();
             shrunkBytes = heap.committedBytes();
-        } else if ((grows || oldBytes > OLD_GROWTH_FACTOR * Math.max(liveBytes, WORTH_RELEASING_BYTES))
-                && hasWaited(PAUSES_BETWEEN_COLLECTIONS)) {
+        } else if ((grows || hasGarbage) && hasWaited(PAUSES_BETWEEN_COLLECTIONS)) {
             collect();
         }
     }

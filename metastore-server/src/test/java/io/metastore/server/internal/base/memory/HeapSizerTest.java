@@ -100,6 +100,13 @@ class HeapSizerTest {
     }
 
     @Test
+    void garbageEarlyInALoadGrowsTheYoungGenerationAtOnce() {
+        run(1, HEAVY, 20);
+        assertThat(actions).containsExactly("collect");
+        assertThat(heap.young / MIB).isEqualTo(22);
+    }
+
+    @Test
     void shrinksOnceUnderALightLoad() {
         run(100, HEAVY, 0);
         run(10, 5, 0);

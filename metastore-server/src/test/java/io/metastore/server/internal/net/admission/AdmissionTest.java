@@ -128,10 +128,10 @@ class AdmissionTest {
         var snapshot = new Call<>(MaintenanceGrpc.getSnapshotMethod(), 0);
         snapshot.call.sendMessage(SnapshotRequest.getDefaultInstance());
         snapshot.call.halfClose();
-        awaitMetric("used_bytes", "responses", 2 << 20);
+        awaitMetric("used_bytes", "snapshots", 2 << 20);
 
         snapshot.call.cancel("enough", null);
-        awaitMetric("used_bytes", "responses", 0);
+        awaitMetric("used_bytes", "snapshots", 0);
     }
 
     @Test
@@ -150,20 +150,20 @@ class AdmissionTest {
         var observer = new Call<>(ElectionGrpc.getObserveMethod(), 0);
         observer.call.sendMessage(request);
         observer.call.halfClose();
-        awaitMetric("used_bytes", "responses", charge);
+        awaitMetric("used_bytes", "observers", charge);
         for (int i = 0; i < 20; i++) {
             election.proclaim(ProclaimRequest.newBuilder()
                     .setLeader(leader)
                     .setValue(value)
                     .build());
         }
-        awaitMetric("used_bytes", "responses", charge);
+        awaitMetric("used_bytes", "observers", charge);
 
         observer.call.request(21);
         for (int version = 1; version <= 21; version++) {
             assertThat(observer.responses.take().getKv().getVersion()).isEqualTo(version);
         }
-        awaitMetric("used_bytes", "responses", 0);
+        awaitMetric("used_bytes", "observers", 0);
     }
 
     @Test

@@ -127,7 +127,10 @@ class LifeCycleTest {
 
         assertThat(client.leader("leader")).isEmpty();
         assertThat(client.get("instance")).isEmpty();
-        assertThat(registration.update("draining")).isCompletedExceptionally();
+        assertThat(registration.update("draining"))
+                .failsWithin(LONG)
+                .withThrowableThat()
+                .withMessageContaining("closed");
     }
 
     @Test

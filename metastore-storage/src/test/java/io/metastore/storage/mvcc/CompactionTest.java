@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,8 +69,11 @@ class CompactionTest {
     void largeCompactionFreesDiskSpaceWithoutFurtherWrites(@TempDir Path directory) throws InterruptedException {
         try (KvEngine rocks = RocksEngine.open(directory.resolve("state"), EngineConfig.DEFAULT)) {
             store = new StoreFixture(rocks, MvccConfig.DEFAULT);
-            for (int i = 0; i < 30_000; i++) {
-                store.put("a" + i, UUID.randomUUID().toString());
+            // Few enough that the deletions fit into one write buffer, which only the compaction then flushes.
+            for (int i = 0; i < 15_000; i++) {
+                store.put(
+                        "a" + i,
+                        Stream.generate(UUID::randomUUID).limit(6).toList().toString());
             }
             rocks.flush();
             long filled = rocks.bytesUsed();

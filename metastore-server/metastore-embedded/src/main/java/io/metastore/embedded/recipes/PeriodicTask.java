@@ -1,8 +1,8 @@
 package io.metastore.embedded.recipes;
 
 import static java.util.Objects.requireNonNull;
-import static java.util.Objects.requireNonNullElse;
 
+import com.google.common.base.Splitter;
 import com.google.common.primitives.Longs;
 import io.metastore.embedded.client.AsyncMetaStoreClient;
 import io.metastore.embedded.client.Condition;
@@ -41,7 +41,8 @@ import org.slf4j.LoggerFactory;
  * throws, the task runs again, so it should tolerate a repetition. Periods in which no instance ran are skipped.
  *
  * <p>The key {@code name} holds a time of the last completed period in milliseconds, and the running instance holds the lock {@code name}.
- * The key {@code name/~due} repeats that time, and adds when the task is due next. It tells a changed schedule from a missed time.
+ * The key {@code name/~due} repeats that time, and adds when the task is due next and when it last succeeded. It tells a changed
+ * schedule from a missed time.
  */
 public final class PeriodicTask extends Recipe {
     private static final Logger LOG = LoggerFactory.getLogger(PeriodicTask.class);
@@ -50,6 +51,9 @@ public final class PeriodicTask extends Recipe {
     private static final long MAX_SLEEP_MILLIS = 10_000;
 
     private static final Duration RECORD_PAUSE = Duration.ofMillis(100);
+
+    private static final int DUE_FIELD = 1;
+    private static final int SUCCESS_FIELD = 2;
 
     private static final ScopedValue<Boolean> IN_TASK = ScopedValue.newInstance();
 
@@ -216,20 +220,22 @@ public final class PeriodicTask extends Recipe {
 
     private Op putDue(long stamp) {
         try {
-            return Op.put(dueKey, stamp + " " + schedule.dueAfter(stamp));
+            return Op.put(dueKey, stamp + " " + schedule.dueAfter(stamp) + " " + lastSuccessMillis.get());
         } catch (RejectedException reportedByTheNextRound) {
             return Op.delete(dueKey); // the run must be recorded all the same
         }
     }
 
-    /** Returns 0 unless the time belongs to this stamp. An operator or an earlier release changes only the stamp. */
     private long storedDue(long stamp) {
-        String prefix = stamp + " ";
+        return storedTime(stamp, DUE_FIELD).orElse(0L);
+    }
+
+    /** Empty unless the times belong to this stamp. An operator or an earlier release changes only the stamp. */
+    private Optional<Long> storedTime(long stamp, int field) {
         return await(async.get(dueKey))
-                .map(KeyValue::value)
-                .filter(value -> value.startsWith(prefix))
-                .map(value -> requireNonNullElse(Longs.tryParse(value.substring(prefix.length())), 0L))
-                .orElse(0L);
+                .map(due -> Splitter.on(' ').splitToList(due.value()))
+                .filter(fields -> fields.size() > field && fields.getFirst().equals(Long.toString(stamp)))
+                .map(fields -> Longs.tryParse(fields.get(field)));
     }
 
     /** Writes while the lock is held. Naming the lock's lease lets a full store accept that. */
@@ -268,9 +274,9 @@ public final class PeriodicTask extends Recipe {
             throw new RejectedException(
                     Reason.INVALID_REQUEST, "the value of " + name + " is not a time in milliseconds");
         }
-        if (schedule.runsAtFirstStart() || last.get().version() > 1) { // otherwise the key is from the first start
-            lastSuccessMillis.accumulateAndGet(completed, Math::max);
-        }
+        boolean fromFirstStart = !schedule.runsAtFirstStart() && last.get().version() == 1;
+        long success = storedTime(completed, SUCCESS_FIELD).orElse(fromFirstStart ? 0 : completed);
+        lastSuccessMillis.accumulateAndGet(success, Math::max);
         return OptionalLong.of(completed);
     }
 

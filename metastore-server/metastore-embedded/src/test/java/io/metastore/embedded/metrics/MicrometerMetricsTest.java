@@ -22,6 +22,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -82,17 +83,43 @@ class MicrometerMetricsTest {
         Duration period = Duration.ofDays(10_000);
         try (MetaStore store = MetaStore.inMemory().metrics(sink).start()) {
             long before = System.currentTimeMillis() / 1000;
+            double success;
             try (PeriodicTask _ = PeriodicTask.start(store.client(), "report", period, () -> {})) {
                 await(() -> lastSuccess() >= before);
+                success = lastSuccess();
             }
             assertThat(registry.find("metastore_task_last_success_seconds").meters())
                     .isEmpty();
 
             try (PeriodicTask task = PeriodicTask.start(store.client(), "report", period, () -> {})) {
                 task.whenReady().get();
-                assertThat(lastSuccess()).isEqualTo((double) (before - before % period.toSeconds()));
+                assertThat(lastSuccess()).isEqualTo(success);
             }
         }
+    }
+
+    @Test
+    void changedScheduleIsNoSuccess() throws Exception {
+        long lastRun = System.currentTimeMillis() - Duration.ofHours(10).toMillis();
+        try (MetaStore store = MetaStore.inMemory().metrics(sink).start()) {
+            store.client().put("report", "0");
+            long revision = store.client().put("report", Long.toString(lastRun));
+            try (PeriodicTask _ = startEvery(store, Duration.ofDays(1))) {
+                await(() -> store.client().get("report/~due").isPresent());
+            }
+            try (PeriodicTask _ = startEvery(store, Duration.ofHours(1))) {
+                await(() -> store.client().get("report").orElseThrow().modRevision() > revision);
+            }
+
+            try (PeriodicTask task = startEvery(store, Duration.ofHours(1))) {
+                task.whenReady().get();
+                assertThat(lastSuccess()).isEqualTo(lastRun / 1000.0);
+            }
+        }
+    }
+
+    private static PeriodicTask startEvery(MetaStore store, Duration pause) {
+        return PeriodicTask.start(store.client(), "report", ZoneOffset.UTC, last -> last.plus(pause), () -> {});
     }
 
     @Test

@@ -197,7 +197,8 @@ class ClientLoadIT {
             CompletableFuture<Void> expired =
                     client.grantLease(ttl.plusSeconds(2)).whenLost();
             try {
-                client.async().put("work", "").thenRun(work);
+                client.async().put("work", "");
+                runAsCallback(client, work);
 
                 expired.get(30, TimeUnit.SECONDS);
                 assertThat(lock.isHeld()).isTrue();
@@ -206,6 +207,26 @@ class ClientLoadIT {
             } finally {
                 done.complete(null);
             }
+        }
+    }
+
+    /** A stage runs on the caller if its future is already complete, so this repeats the request until that is not the case. */
+    private static void runAsCallback(MetaStoreClient client, Runnable work) throws Exception {
+        Thread caller = Thread.currentThread();
+        CompletableFuture<Boolean> ranOnCaller = new CompletableFuture<>();
+        client.async().put("k", "").whenComplete((revision, failure) -> {
+            if (failure != null) {
+                ranOnCaller.completeExceptionally(failure);
+                return;
+            }
+            boolean onCaller = Thread.currentThread().equals(caller);
+            ranOnCaller.complete(onCaller);
+            if (!onCaller) {
+                work.run();
+            }
+        });
+        if (ranOnCaller.get()) {
+            runAsCallback(client, work);
         }
     }
 

@@ -1,6 +1,7 @@
 package io.metastore.embedded.recipes;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 
 import com.google.common.base.Splitter;
 import com.google.common.primitives.Longs;
@@ -52,10 +53,20 @@ public final class PeriodicTask extends Recipe {
 
     private static final Duration RECORD_PAUSE = Duration.ofMillis(100);
 
-    private static final int DUE_FIELD = 1;
-    private static final int SUCCESS_FIELD = 2;
-
     private static final ScopedValue<Boolean> IN_TASK = ScopedValue.newInstance();
+
+    /** The value of the key {@code name/~due}, in milliseconds. */
+    private record Due(long stamp, long time, long lastSuccess) {
+        static final Due UNKNOWN = new Due(Long.MIN_VALUE, 0, 0);
+
+        static Due parse(String value) {
+            long[] times = Splitter.on(' ')
+                    .splitToStream(value)
+                    .mapToLong(field -> requireNonNullElse(Longs.tryParse(field), 0L))
+                    .toArray();
+            return times.length == 3 ? new Due(times[0], times[1], times[2]) : UNKNOWN;
+        }
+    }
 
     private final AsyncMetaStoreClient async;
     private final String name;
@@ -226,16 +237,14 @@ public final class PeriodicTask extends Recipe {
         }
     }
 
+    /** Returns 0 unless the time belongs to this stamp. An operator or an earlier release changes only the stamp. */
     private long storedDue(long stamp) {
-        return storedTime(stamp, DUE_FIELD).orElse(0L);
+        Due due = readDue();
+        return due.stamp() == stamp ? due.time() : 0;
     }
 
-    /** Empty unless the times belong to this stamp. An operator or an earlier release changes only the stamp. */
-    private Optional<Long> storedTime(long stamp, int field) {
-        return await(async.get(dueKey))
-                .map(due -> Splitter.on(' ').splitToList(due.value()))
-                .filter(fields -> fields.size() > field && fields.getFirst().equals(Long.toString(stamp)))
-                .map(fields -> Longs.tryParse(fields.get(field)));
+    private Due readDue() {
+        return await(async.get(dueKey)).map(due -> Due.parse(due.value())).orElse(Due.UNKNOWN);
     }
 
     /** Writes while the lock is held. Naming the lock's lease lets a full store accept that. */
@@ -266,6 +275,8 @@ public final class PeriodicTask extends Recipe {
 
     private OptionalLong lastCompleted() {
         Optional<KeyValue> last = await(async.get(name));
+        Due due = readDue();
+        noteSuccess(due.lastSuccess());
         if (last.isEmpty()) {
             return OptionalLong.empty();
         }
@@ -275,9 +286,16 @@ public final class PeriodicTask extends Recipe {
                     Reason.INVALID_REQUEST, "the value of " + name + " is not a time in milliseconds");
         }
         boolean fromFirstStart = !schedule.runsAtFirstStart() && last.get().version() == 1;
-        long success = storedTime(completed, SUCCESS_FIELD).orElse(fromFirstStart ? 0 : completed);
-        lastSuccessMillis.accumulateAndGet(success, Math::max);
+        if (due.stamp() != completed && !fromFirstStart) {
+            noteSuccess(completed);
+        }
         return OptionalLong.of(completed);
+    }
+
+    /** Drops a time from a clock that was ahead, which would hide that the task no longer succeeds. */
+    private void noteSuccess(long millis) {
+        long limit = System.currentTimeMillis() + MAX_SLEEP_MILLIS;
+        lastSuccessMillis.updateAndGet(known -> Math.max(known > limit ? 0 : known, millis > limit ? 0 : millis));
     }
 
     private void reportIfAhead(long completed) {

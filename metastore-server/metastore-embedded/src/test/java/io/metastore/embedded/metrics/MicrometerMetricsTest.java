@@ -35,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 @Execution(ExecutionMode.CONCURRENT)
@@ -114,6 +115,20 @@ class MicrometerMetricsTest {
             try (PeriodicTask task = startEvery(store, Duration.ofHours(1))) {
                 task.whenReady().get();
                 assertThat(lastSuccess()).isEqualTo(lastRun / 1000.0);
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"-1, true", "365, false"})
+    void deletedKeyKeepsTheLastSuccessUnlessItsClockWasAhead(int days, boolean kept) throws Exception {
+        long success = System.currentTimeMillis() + Duration.ofDays(days).toMillis();
+        try (MetaStore store = MetaStore.inMemory().metrics(sink).start()) {
+            store.client().put("report/~due", success + " " + (success + 1) + " " + success);
+
+            try (PeriodicTask _ = startEvery(store, Duration.ofDays(1))) {
+                await(() -> store.client().get("report").isPresent());
+                assertThat(lastSuccess()).isEqualTo(kept ? success / 1000.0 : 0);
             }
         }
     }

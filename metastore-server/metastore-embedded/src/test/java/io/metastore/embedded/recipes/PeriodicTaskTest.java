@@ -162,7 +162,7 @@ class PeriodicTaskTest {
         client.put(
                 "report/~due",
                 last.plus(Duration.ofHours(stampHours)).toEpochMilli() + " "
-                        + last.plus(Duration.ofHours(dueHours)).toEpochMilli());
+                        + last.plus(Duration.ofHours(dueHours)).toEpochMilli() + " 0");
 
         try (PeriodicTask _ = start(time -> time.plusHours(1))) {
             await(() -> client.get("report").orElseThrow().modRevision() > revision);

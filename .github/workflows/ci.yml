@@ -38,7 +38,6 @@ jobs:
         with:
           node-version: 26
       - name: Install what .ci/run can install only as root
-        if: matrix.lane != 'load'
         run: sudo apt-get update && sudo apt-get install -y haproxy strace
       - name: Allow the user namespaces of Chromium's sandbox and of the packages' tests
         if: matrix.lane == 'packages'

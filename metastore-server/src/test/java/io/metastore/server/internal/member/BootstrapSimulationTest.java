@@ -65,6 +65,17 @@ class BootstrapSimulationTest {
                 "24 s pod-2.default: Exit[kind=TIMELINE_MISMATCH");
     }
 
+    @Test
+    void newMemberStaysOutWhileAForcedPeerServesAndItsOwnClusterDoesNot() {
+        assertHolds(
+                2_031_024_781L,
+                "36 s pod-2.default: is forced",
+                "48 s pod-1.default: is forced",
+                "52 s pod-0.default: loses its volume",
+                "56 s pod-0.default: Start",
+                "60 s pod-0.default: Exit[kind=TIMELINE_MISMATCH");
+    }
+
     /** The seeds are fixed, so that no {@code -Dseed} can miss a fault. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")

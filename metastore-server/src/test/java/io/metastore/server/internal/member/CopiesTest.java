@@ -209,6 +209,25 @@ class CopiesTest extends VolumeScenario {
     }
 
     @Test
+    void joinerIgnoresAForcedCopyAtTheUrlOfAMemberThatHasNotStarted() throws Exception {
+        startAll("new");
+        c.kill();
+        Node copy = c.copy();
+        initial = List.of(copy);
+        copy.launch("new", FORCE).put("in the copy");
+        Node unstarted = new Node("d");
+        unstarted.peerUrl = copy.peerUrl;
+        Node joiner = new Node("e");
+        a.voter().cluster().memberAdd(Requests.addMember(unstarted.peerUrl, true));
+        a.voter().cluster().memberAdd(Requests.addMember(joiner.peerUrl, false));
+
+        initial = List.of(a, b, c, unstarted, joiner);
+        joiner.launch("existing").put("through the joiner");
+
+        assertThat(a.has("through the joiner")).isTrue();
+    }
+
+    @Test
     void clusterOfOneRunsAnywhereButGrowsOnlyAfterItsUpdate() throws Exception {
         initial = List.of(a);
         startAll("new");

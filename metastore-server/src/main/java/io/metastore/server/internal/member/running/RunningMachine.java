@@ -120,6 +120,9 @@ public class RunningMachine {
     private final Host host;
     private final LongSupplier clock;
     private final long startedAt;
+    /** Whether the member has joined without data. Its first handshakes then compare no timelines. */
+    private final boolean joinedEmpty;
+
     private volatile State state = State.SEEKING_LEADER;
 
     /** The servers whose report of this member's removal is not checked yet. Only dialed URLs get here. */
@@ -143,6 +146,8 @@ public class RunningMachine {
         this.host = host;
         this.clock = clock;
         this.startedAt = clock.getAsLong();
+        TimelineClaim timeline = host.timeline();
+        this.joinedEmpty = timeline != null && timeline.isEmpty() && !host.isEmptyFounder();
         this.nextDuplicateCheck = startedAt + Callers.LISTEN;
     }
 
@@ -274,7 +279,7 @@ public class RunningMachine {
     public long caughtUp() {
         advanceTo(State.CAUGHT_UP);
         related.forgetPauses();
-        metOtherCluster(urlsLearnedFromLog());
+        metOtherCluster(urlsNotCompared());
         boolean local =
                 BootstrapFlags.isLocal(flags.self()) && host.members().stream().allMatch(BootstrapFlags::isLocal);
         long remaining = startedAt + Callers.LISTEN - clock.getAsLong();
@@ -283,14 +288,14 @@ public class RunningMachine {
 
     /**
      * If m4 joined while m1 was down, m1 dials it only now, and could serve before the handshake shows that m4 was forced
-     * since. So {@link #compare} polls m4, as it does a caller.
+     * since. So {@link #compare} polls m4, as it does a caller. A member that has joined empty polls every peer.
      */
-    private List<URI> urlsLearnedFromLog() {
-        List<URI> dialed = MemberLists.urlsOf(seat.members());
+    private List<URI> urlsNotCompared() {
+        List<URI> compared = joinedEmpty ? List.of() : MemberLists.urlsOf(seat.members());
         return host.members().stream()
                 .filter(member -> member.id() != seat.identity().memberId())
                 .flatMap(member -> PeerUrls.of(member).stream())
-                .filter(url -> !dialed.contains(url))
+                .filter(url -> !compared.contains(url))
                 .toList();
     }
 
@@ -404,7 +409,7 @@ public class RunningMachine {
                     .filter(peer -> hasReached(State.CAUGHT_UP) && isUnknownToSoleVoter(peer.id()))
                     .flatMap(peer -> rules.outgrown(own, young, peer).stream())
                     .findFirst()
-                    .or(() -> related.compare(own, hasReached(State.SERVING), keyless, reports))
+                    .or(() -> related.compare(withCurrentList(own), hasReached(State.SERVING), keyless, reports))
                     .orElse(null);
             if (step instanceof Exit exit) {
                 host.exit(exit);
@@ -412,5 +417,13 @@ public class RunningMachine {
                 host.refuseWrites(refusal);
             }
         }
+    }
+
+    /**
+     * Like a member that serves, a joiner that has caught up knows which listed members have started. So it ignores a test
+     * copy at the URL of one that has not.
+     */
+    private MemberReport withCurrentList(MemberReport own) {
+        return joinedEmpty && hasReached(State.CAUGHT_UP) ? own.with(message -> message.setServingMillis(1)) : own;
     }
 }

@@ -50,6 +50,10 @@ public record Usage(double seconds, Map<String, Double> values, Map<String, Doub
         return value("etcd_disk_wal_write_bytes_total");
     }
 
+    public double peerBytes() {
+        return value("etcd_network_peer_sent_bytes_total");
+    }
+
     public double writtenBytes() {
         return value(DISK_WRITTEN_BYTES);
     }

@@ -124,6 +124,7 @@ final class Run {
         figures.put("cpu-us-per-op", used.cpuSeconds() * 1e6 / operations);
         figures.put("log-fsyncs-per-op", used.logFsyncs() / operations);
         figures.put("log-bytes-per-op", used.logBytes() / operations);
+        figures.put("peer-bytes-per-op", used.peerBytes() / operations);
         figures.put("disk-bytes-per-op", used.writtenBytes() / operations);
         figures.put("cores", used.cores());
         // The last interval may be too short for the resolution of CPU times.

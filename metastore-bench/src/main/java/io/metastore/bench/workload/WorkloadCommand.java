@@ -48,6 +48,9 @@ public final class WorkloadCommand implements Callable<Integer> {
     @Mixin
     private final ServerOptions servers = new ServerOptions();
 
+    @Option(names = "--members", description = "members of each new cluster (${DEFAULT-VALUE})")
+    private int members = 1;
+
     @Option(names = "--client", description = "grpc or jetcd (${DEFAULT-VALUE})")
     private Client.Kind client = Client.Kind.GRPC;
 
@@ -100,7 +103,7 @@ public final class WorkloadCommand implements Callable<Integer> {
                     .close();
         }
         if (connection == null) {
-            try (Clusters clusters = Clusters.start(servers.programs(), 1, servers.workDir)) {
+            try (Clusters clusters = Clusters.start(servers.programs(), members, servers.workDir)) {
                 return measure(clusters.all(), Objects.requireNonNullElse(warmUpSeconds, 4.0));
             }
         }
@@ -137,6 +140,7 @@ public final class WorkloadCommand implements Callable<Integer> {
             for (Program program : servers.programs()) {
                 facts.put(program.name(), program.version());
             }
+            facts.put("members", Integer.toString(members));
             facts.put("flags", String.join(" ", servers.programs().getFirst().arguments()));
         } else {
             facts.put(clusters.getFirst().name(), clusters.getFirst().version());
@@ -179,6 +183,10 @@ public final class WorkloadCommand implements Callable<Integer> {
         if (hasEndpoint && workloads.contains(Workload.W6) && !compacts) {
             throw new IllegalArgumentException("W6 discards the history of all keys, so it needs --compact");
         }
+        if (hasEndpoint && members != 1) {
+            throw new IllegalArgumentException("--endpoint excludes --members; name each member in it instead");
+        }
+        requireRange("--members", members, 1, 7);
         requireRange("--workers", workers, 1, 100_000);
         requireRange("--ops", operations, 1, Integer.MAX_VALUE);
         requireRange("--seconds", seconds, 0.001, 86_400);

@@ -44,11 +44,15 @@ final class Measurement {
 
     Figures run(PrintStream jmhLog) throws IOException, InterruptedException, RunnerException {
         describe();
-        load(1, profile.oneMember(), profile.warmUpSeconds(), step("1/3 load tests"));
+        load(1, profile.oneMember(), profile.scaling(), profile.warmUpSeconds(), step("1/4 load tests"));
         // Three JVMs share the cores, and this plan has no others to help with its warm-up.
-        load(3, List.of(profile.threeMembers()), 4 * profile.warmUpSeconds(), step("2/3 three members"));
+        load(3, List.of(profile.threeMembers()), List.of(), 4 * profile.warmUpSeconds(), step("2/4 three members"));
+        try (Clusters clusters = Clusters.start(programs, 1, workDir)) {
+            new Comparison(clusters.all(), true, figures, step("3/4 repetitions"))
+                    .measure(List.of(profile.repeated()), profile.repetitions());
+        }
         Path etcd = programs.size() > 1 ? programs.getLast().executable() : null;
-        new Alternation(etcd, workDir, jmhLog, step("3/3 JMH"))
+        new Alternation(etcd, workDir, jmhLog, step("4/4 JMH"))
                 .measure(profile.jmhWarmUp(), profile.iteration(), profile.rounds(), figures);
         figures.conditions().put("minutes", Spread.text(elapsed().toSeconds() / 60.0));
         return figures;
@@ -62,7 +66,8 @@ final class Measurement {
         return line -> progress.accept("[" + elapsed().toSeconds() + " s, step " + name + "] " + line);
     }
 
-    private void load(int members, List<Plan> plans, double warmUpSeconds, Consumer<String> step)
+    /** The later plans need no warm-up of their own, and must not affect the memory that the others measure. */
+    private void load(int members, List<Plan> plans, List<Plan> later, double warmUpSeconds, Consumer<String> step)
             throws IOException, InterruptedException {
         try (Clusters clusters = Clusters.start(programs, members, workDir)) {
             for (Cluster cluster : clusters.all()) {
@@ -79,6 +84,7 @@ final class Measurement {
                             .toList(),
                     warmUpSeconds);
             comparison.measure(plans, profile.rounds());
+            comparison.measure(later, profile.rounds());
         }
     }
 
@@ -88,6 +94,7 @@ final class Measurement {
         facts.put("jmh-commit", Alternation.commit());
         facts.put("profile", profile.name());
         facts.put("rounds", Integer.toString(profile.rounds()));
+        facts.put("jmh-seconds", Double.toString(profile.iteration().toMillis() / 1000.0));
         facts.put("fsync-ms", Spread.text(fsyncMillis()));
         facts.put("flags", String.join(" ", programs.getFirst().arguments()));
         facts.put("start-up-cache", Boolean.toString(hasStartUpCache(programs.getFirst())));

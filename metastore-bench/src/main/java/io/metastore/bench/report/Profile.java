@@ -5,6 +5,7 @@ import io.metastore.bench.workload.Plan;
 import io.metastore.bench.workload.Workload;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The scenarios of a report, and their durations.
@@ -18,6 +19,7 @@ record Profile(String name, int rounds, double share, double warmUpSeconds, Dura
     static final Profile QUICK = new Profile("quick", 1, 0.25, 4, Duration.ofSeconds(2), Duration.ofSeconds(1));
 
     private static final double SUSTAINED_RATE = 2_000;
+    private static final double SCALING_SECONDS = 2;
 
     /** The original's five tests, and the first one through jetcd. */
     List<Plan> oneMember() {
@@ -36,6 +38,31 @@ record Profile(String name, int rounds, double share, double warmUpSeconds, Dura
     Plan threeMembers() {
         Plan mixed = scaled(Workload.W3).named("W3-three");
         return mixed.with(mixed.pace().forSeconds(mixed.pace().seconds() / 4));
+    }
+
+    /** The large-scale test with other numbers of clients, and the watch test with watchers that share every event. */
+    List<Plan> scaling() {
+        double seconds = SCALING_SECONDS * share;
+        Plan pairs = Workload.W1.plan();
+        Plan watches = Workload.W4.plan();
+        return Stream.concat(
+                        Stream.of(1, 10, 100, 1_000)
+                                .map(clients ->
+                                        pairs.named("W1-" + clients).with(new Plan.Pace(clients, 0, seconds, 0))),
+                        Stream.of(10, 100, 1_000)
+                                .map(watchers -> watches.named("W4-" + watchers)
+                                        .fannedOutTo(watchers)
+                                        .with(watches.pace().forSeconds(seconds))))
+                .toList();
+    }
+
+    /** The large-scale test, which a new member repeats {@link #repetitions} times. */
+    Plan repeated() {
+        return scaled(Workload.W1).named("W1-repeated");
+    }
+
+    int repetitions() {
+        return 5 * rounds;
     }
 
     private Plan scaled(Workload workload) {

@@ -76,6 +76,20 @@ public final class Report {
         return figures.hasEtcd() ? String.join(" | ", ours, theirs, figures.ratioText(scenario, figure)) : ours;
     }
 
+    /** Returns the cells of one round, counted from 1: MetaStore's figure, and etcd's if etcd was measured. */
+    public String round(String scenario, String figure, int round) {
+        return figures.rounds().keySet().stream()
+                .map(server -> figures.of(server, scenario).getOrDefault(figure, List.of()))
+                .map(values -> text(round <= values.size() ? values.get(round - 1) : Double.NaN))
+                .collect(Collectors.joining(" | "));
+    }
+
+    public int rounds(String scenario) {
+        return figures.of(Figures.METASTORE, scenario)
+                .getOrDefault("operations", List.of())
+                .size();
+    }
+
     /** Returns MetaStore's median. */
     public double ours(String scenario, String figure) {
         return figures.spread(Figures.METASTORE, scenario, figure).median();

@@ -47,6 +47,11 @@ public record Plan(String name, Workload workload, Client.Kind client, Pace pace
         return new Plan(name, workload, library, pace, data);
     }
 
+    /** Every watcher of W4 then receives every event. */
+    public Plan fannedOutTo(int watchers) {
+        return new Plan(name, workload, client, pace, new Data(data.parent, data.valueBytes, watchers, true));
+    }
+
     public Plan with(Pace other) {
         return new Plan(name, workload, client, other, data);
     }

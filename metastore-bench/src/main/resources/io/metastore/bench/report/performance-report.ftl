@@ -10,7 +10,8 @@
 <@row "Server CPU per operation, µs", scenario, "cpu-us-per-op"/>
 </#macro>
 <#function ours scenario figure><#return report.text(report.ours(scenario, figure))></#function>
-<#assign saturated = [["large-scale load", "W1"], ["jetcd", "W1-jetcd"], ["mixed workload", "W3"], ["three members", "W3-three"], ["watches", "W4"], ["transactions", "W5"]]>
+<#assign saturated = [["large-scale load", "W1"], ["jetcd", "W1-jetcd"], ["mixed workload", "W3"], ["three members", "W3-three"], ["watches", "W4"], ["transactions", "W5"],
+  ["1 client", "W1-1"], ["1000 clients", "W1-1000"], ["1000 watchers", "W4-1000"]]>
 <#assign loads = saturated + [["sustained load", "W2"]]>
 <#assign micro = [["PUT", "KvBenchmark.put"], ["GET", "KvBenchmark.get"], ["DELETE", "KvBenchmark.delete"], ["RANGE", "KvBenchmark.range"],
   ["TXN", "KvBenchmark.txn"], ["WATCH", "WatchBenchmark.roundTrip"], ["LEASE", "LeaseBenchmark.cycle"],
@@ -26,7 +27,7 @@
 
 ## Executive Summary
 
-This report repeats the performance test report of the Go project axfor/MetaStore, "the original", on this Java server. It has the same sections.
+This report repeats the performance test report of the Go project [axfor/MetaStore](https://github.com/axfor/MetaStore), "the original", on this Java server. It has the same sections.
 The original measured one result, on another machine: 50 clients each put a key and read it, 1,000 times.
 
 | Large-scale load | The original | MetaStore |<#if etcd> etcd | Ratio |</#if>
@@ -34,6 +35,7 @@ The original measured one result, on another machine: 50 clients each put a key 
 | Throughput, pairs/s | 954.44 | ${report.cells("W1", "per-s")} |
 | Server CPU per pair, µs | | ${report.cells("W1", "cpu-us-per-op")} |
 | Average latency, ms | 52.33 | ${report.cells("W1", "mean-ms")} |
+| Peak memory, MiB | | ${report.cells("W1", "peak-rss-mib")} |
 | Failed pairs | 0 | ${report.cells("W1", "failures")} |
 
 ![Operations per second in each load test](${folder}/throughput.svg)
@@ -80,6 +82,7 @@ As in the original, a client is a worker with one operation in flight, and all c
 In the load tests, the server is a separate process. A wrong response or a lost event counts as a failure. After each round, its keys are deleted and compacted.
 
 The micro-benchmarks come from JMH. As in the original, the member runs in the client's process, without a quota. Its CPU time therefore includes the client's garbage collection and compilation.<#if etcd> The same benchmarks call etcd in a process of its own.</#if>
+JMH does not fork. It measures each new member for ${facts["jmh-seconds"]} s, after half as long a warm-up, so these figures are the noisiest.
 
 ## Test Results
 
@@ -144,6 +147,37 @@ Each transaction checks that a key is absent, and creates it.
 <@rate "Throughput, txn/s", "W5"/>
 <@row "Average latency, ms", "W5", "mean-ms"/>
 
+### 6. Scaling
+
+The original left these two questions open. Each round lasts about ${ours("W1-10", "seconds")} s. The first table runs the large-scale test with other numbers of clients.
+
+<@head "Clients"/>
+<#list ["1", "10", "100", "1000"] as clients>
+<@row "${clients}: pairs/s", "W1-${clients}", "per-s"/>
+</#list>
+<@row "1000: P99 latency, ms", "W1-1000", "p99-ms"/>
+
+In the second, one client puts, and every watcher receives every event.
+
+<@head "Watchers"/>
+<#list ["10", "100", "1000"] as watchers>
+<@row "${watchers}: events/s", "W4-${watchers}", "events-per-s"/>
+</#list>
+<@row "1000: P99 from put to event, ms", "W4-1000", "event-p99-ms"/>
+
+### 7. Over Time
+
+<#assign repetitions = report.rounds("W1-repeated")>
+A new member runs the large-scale test ${repetitions} times without a warm-up, and its store is emptied after each run. A leak would show as memory that keeps growing.
+
+| Run | Pairs/s |<#if etcd> etcd's |</#if> Peak memory, MiB |<#if etcd> etcd's |</#if>
+| --- | --- | --- |<#if etcd> --- | --- |</#if>
+<#list 1..repetitions as run>
+<#if run == 1 || run == 2 || run % 5 == 0>
+| ${run} | ${report.round("W1-repeated", "per-s", run)} | ${report.round("W1-repeated", "peak-rss-mib", run)} |
+</#if>
+</#list>
+
 ## Benchmark Results
 
 A failed call aborts JMH, so none failed.
@@ -181,6 +215,8 @@ These lists give ratios, and omit a scenario if the two ranges overlap.
 - **More CPU per operation**: ${report.ratios(loads + micro, "cpu-us-per-op", true)}.
 - **A higher P99 latency**: ${report.ratios(loads, "p99-ms", true)}.
 - **More memory**: ${report.ratios(loads, "peak-rss-mib", true)}.
+
+These lists cover only warm members without TLS. MetaStore also loses to etcd in [a new cluster](reference/benchmarks.md#a-new-cluster), in [latency under a light load](reference/benchmarks.md#after-two-minutes), and on [several interfaces](reference/benchmarks.md#interfaces).
 <#else>
 Strengths and areas for optimization are relative to etcd. Pass `--etcd` to list them.
 </#if>
@@ -251,7 +287,7 @@ In `metastore-bench`, the package `workload` has the load tests, and `jmh` the m
 ### For Production Deployment
 
 **Hardware sizing.** The original recommends ten or eleven nodes for 10,000 operations per second. More members add no write throughput, because each applies every write, so use three.
-Here three members and their client share the ${facts.cpu?keep_before(",")}, under the mixed workload:
+Here three members and their client share the ${facts.cpu?keep_before(",")}, under the mixed workload for ${ours("W3-three", "seconds")} s:
 
 <@head "Three members"/>
 <@rate "Throughput, ops/s", "W3-three"/>

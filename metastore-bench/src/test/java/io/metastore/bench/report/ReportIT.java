@@ -41,7 +41,7 @@ class ReportIT {
                 .noneMatch(line -> line.matches("[^|]*\\|[^|]*\\|([^|]*\\|)? not measured.*"));
         assertThat(Figures.read(directory.resolve("out/report/figures.json")).rounds())
                 .hasSize(etcd == null ? 1 : 2)
-                .allSatisfy((_, scenarios) -> assertThat(scenarios).hasSize(2 + 7 + 13));
+                .allSatisfy((_, scenarios) -> assertThat(scenarios).hasSize(2 + 7 + 7 + 1 + 13));
         assertThat(work.toFile().list()).containsExactly("jmh.log");
     }
 }

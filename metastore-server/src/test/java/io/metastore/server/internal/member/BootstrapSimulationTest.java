@@ -76,6 +76,17 @@ class BootstrapSimulationTest {
                 "60 s pod-0.default: Exit[kind=TIMELINE_MISMATCH");
     }
 
+    @Test
+    void memberWhoseKnownPeersHaveAllLostTheirDataReturnsWithACopyOfTheKey() {
+        assertHolds(
+                3_100_196_327L,
+                "0 s pod-0.other: gets the address of pod-0.default, and DNS is stale",
+                "8 s operator: kubectl scales to 5",
+                "44 s pod-1.default: loses its volume",
+                "52 s pod-2.default: loses its volume",
+                "152 s operator: copies the cluster key to pod-0.default");
+    }
+
     /** The seeds are fixed, so that no {@code -Dseed} can miss a fault. */
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")

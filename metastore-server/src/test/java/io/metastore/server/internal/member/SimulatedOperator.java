@@ -458,6 +458,9 @@ final class SimulatedOperator {
             world.raft.commit(leader, leader.volume.log.alarm(false));
             return alarmed || !outside.isEmpty();
         }
+        if (copyClusterKey()) {
+            return true;
+        }
         if (current().stream().anyMatch(this::hasQuorumOnVolumes)
                 || current().stream().allMatch(pod -> pod.volume.identity == null)) {
             return false;
@@ -473,6 +476,26 @@ final class SimulatedOperator {
             create(survivor);
         }
         return true;
+    }
+
+    /** A member takes the key only from a peer that it lists. If all of those have lost their data, the operator must copy it. */
+    private boolean copyClusterKey() {
+        List<SimulatedPod> withData =
+                current().stream().filter(SimulatedOperator::hasData).toList();
+        for (SimulatedPod pod : withData) {
+            for (SimulatedPod holder : withData) {
+                if (pod.volume.key == null
+                        && holder.volume.key != null
+                        && isListedBy(holder, pod)
+                        && withData.stream().noneMatch(peer -> peer != pod && isListedBy(pod, peer))) {
+                    world.note("operator", "copies the cluster key to " + pod);
+                    pod.volume.key = holder.volume.key;
+                    create(pod);
+                    return true;
+                }
+            }
+        }
+        return false;
     }
 
     private static boolean isListedBy(SimulatedPod leader, SimulatedPod pod) {

@@ -185,7 +185,7 @@ class QueueSimulationTest {
                 (method, request) -> {
                     requests.incrementAndGet();
                     MessageLite response = (MessageLite) call(channel, method, request);
-                    bytes.addAndGet(((MessageLite) request).getSerializedSize() + response.getSerializedSize());
+                    bytes.addAndGet(response.getSerializedSize());
                     return response;
                 },
                 () -> {});
@@ -214,7 +214,8 @@ class QueueSimulationTest {
             await(() -> producer.size() == BACKLOG);
             System.out.println("seed " + seed + ", requests " + requests + ", bytes " + bytes);
             assertThat(requests).as("seed %d", seed).hasValueLessThan(20 * JOBS);
-            assertThat(bytes).as("seed %d", seed).hasValueLessThan(5000 * JOBS);
+            // One listing of the backlog has over 200 KB.
+            assertThat(bytes).as("bytes received, seed %d", seed).hasValueLessThan(2500 * JOBS);
 
             requests.set(0);
             direct.deletePrefix("q/jobs/");

@@ -162,6 +162,7 @@ class TracingIT {
             exportsUntil("sampled");
             assertThat(member.log()).doesNotContain("channel option");
         } finally {
+            collector.shutdownNow(); // it could wait forever for a loop that has stopped
             loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
         }
     }

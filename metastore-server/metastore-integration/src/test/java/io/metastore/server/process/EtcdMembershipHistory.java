@@ -15,6 +15,7 @@ import io.metastore.api.rpc.MemberRemoveRequest;
 import io.metastore.api.rpc.MemberUpdateRequest;
 import io.metastore.api.rpc.PutRequest;
 import io.metastore.api.rpc.RangeRequest;
+import io.metastore.server.internal.replication.cluster.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -57,6 +58,11 @@ final class EtcdMembershipHistory implements AutoCloseable {
 
     void run(int steps) throws Exception {
         first.start();
+        // A new voter refuses to join before this, and the cluster then has no quorum to decide it.
+        Eventually.await(
+                TIMEOUT,
+                () -> "etcd has decided its cluster version",
+                () -> !LocalCluster.get(first.endpoint(), "/version").contains("not_decided"));
         members.put(list().get(0).getID(), first);
         add(true);
         for (int step = 0; step < steps; step++) {

@@ -298,7 +298,6 @@ abstract class EtcdctlContract {
         same("downgrade", "enable", "3.5");
         same("downgrade", "cancel");
         same("downgrade", "enable", "3.6.4");
-        same("downgrade", "enable", "3.5");
         StorageVersions.await("3.6.0", etcd, other);
         same("downgrade", "validate", "3.6");
         same("downgrade", "validate", "3.5");

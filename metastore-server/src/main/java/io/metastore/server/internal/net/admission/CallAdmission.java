@@ -68,6 +68,7 @@ final class CallAdmission extends Http2FrameListenerDecorator {
     final ConnectionShare bufferedInput;
     final StreamAdmission streams;
 
+    private final Channel channel;
     private final Http2ConnectionHandler http2;
     private final Http2Connection connection;
 
@@ -93,6 +94,7 @@ final class CallAdmission extends Http2FrameListenerDecorator {
         super(http2.decoder().frameListener());
         this.shared = shared;
         this.address = channel.remoteAddress() instanceof InetSocketAddress inet ? inet.getAddress() : "";
+        this.channel = channel;
         this.http2 = http2;
         this.connection = http2.connection();
         this.countedKey = connection.newKey();
@@ -279,8 +281,9 @@ final class CallAdmission extends Http2FrameListenerDecorator {
         }
     }
 
+    /** A connection that has only HTTP requests has passed no context to this listener. */
     ChannelHandlerContext context() {
-        return Objects.requireNonNull(context);
+        return Objects.requireNonNullElseGet(context, () -> channel.pipeline().context(http2));
     }
 
     Http2LocalFlowController flowControl() {

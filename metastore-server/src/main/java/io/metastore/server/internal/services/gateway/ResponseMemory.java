@@ -24,13 +24,14 @@ import java.util.concurrent.atomic.AtomicLong;
  * bytes before parsing. Thread-safe.
  */
 final class ResponseMemory {
-    /** Smaller responses are not counted. */
+    /** Smaller responses are never refused here. They count as unread gRPC responses do, so later reads wait for them. */
     private static final int LARGE_BYTES = 1 << 20;
 
     private static final int WIRE_BYTES = 2;
 
     private final long maxBytes;
     private final MemoryAccount.Share share;
+    private final MemoryAccount.Share smaller;
 
     /** The memory that all JSON responses currently hold. */
     private final AtomicLong taken = new AtomicLong();
@@ -38,12 +39,13 @@ final class ResponseMemory {
     ResponseMemory(MemoryAccount account) {
         this.maxBytes = ResponseBudget.maxJsonBytes(account);
         this.share = account.share(MemoryUse.LARGE_RESPONSES);
+        this.smaller = account.share(MemoryUse.RESPONSES);
     }
 
     /**
      * A parsed response.
      *
-     * @param bytes its charge, which is at least the size of its JSON; 0 if it is small
+     * @param bytes its charge, which for a large one is at least the size of its JSON
      */
     record Held(Message message, long bytes) {}
 
@@ -58,7 +60,11 @@ final class ResponseMemory {
     Held read(InputStream response, Message prototype, boolean applied) throws IOException {
         int size = response.available();
         if (size < LARGE_BYTES) {
-            return new Held(parse(response, prototype), 0);
+            Held held = new Held(parse(response, prototype), size < ResponseBudget.LEAST_BYTES ? 0 : 2L * size);
+            if (held.bytes > 0) {
+                smaller.charge(held.bytes);
+            }
+            return held;
         }
         long ceiling = applied ? maxBytes + maxBytes / 2 : maxBytes;
         long bytes = take(0, 2L * size, ceiling);
@@ -73,7 +79,7 @@ final class ResponseMemory {
                     ceiling);
             return new Held(parse(encoded, prototype), bytes);
         } catch (IOException | RuntimeException | OutOfMemoryError failure) {
-            give(bytes);
+            giveLarge(bytes);
             throw failure;
         }
     }
@@ -102,18 +108,25 @@ final class ResponseMemory {
         // Do not wait for memory: the gRPC call already did, and releases its own reservation when it closes.
         share.charge(more);
         if (taken.addAndGet(more) > ceiling) {
-            give(more);
+            giveLarge(more);
             share.refused();
             throw Refusal.RESPONSE_MEMORY.refuse().exception();
         }
         return bytes;
     }
 
+    /** Releases the charge of a {@link Held} response. */
     void give(long bytes) {
-        if (bytes > 0) {
-            taken.addAndGet(-bytes);
-            share.release(bytes);
+        if (bytes >= 2L * LARGE_BYTES) {
+            giveLarge(bytes);
+        } else if (bytes > 0) {
+            smaller.release(bytes);
         }
+    }
+
+    private void giveLarge(long bytes) {
+        taken.addAndGet(-bytes);
+        share.release(bytes);
     }
 
     /** Counts the message, string and bytes values nested in a message. */

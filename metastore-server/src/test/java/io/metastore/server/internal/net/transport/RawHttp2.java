@@ -67,7 +67,7 @@ public final class RawHttp2 implements AutoCloseable {
         return open(Http2Flags.END_STREAM, field(":method", "GET") + field(":path", path));
     }
 
-    int post(String path, String contentType, String body) throws IOException {
+    public int post(String path, String contentType, String body) throws IOException {
         int stream = startPost(path, contentType);
         send(Http2FrameTypes.DATA, Http2Flags.END_STREAM, stream, body);
         return stream;

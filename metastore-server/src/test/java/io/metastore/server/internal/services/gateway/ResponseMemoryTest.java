@@ -20,6 +20,7 @@ import io.metastore.api.rpc.KeyValue;
 import io.metastore.api.rpc.RangeRequest;
 import io.metastore.api.rpc.RangeResponse;
 import io.metastore.server.internal.base.memory.MemoryAccount;
+import io.metastore.server.internal.base.memory.MemoryUse;
 import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -48,6 +49,7 @@ class ResponseMemoryTest {
     private Server service;
     private ManagedChannel member;
     private Gateway.Parts parts;
+    private final MemoryAccount account = new MemoryAccount(16 * MIB);
 
     private final Metadata responseHeaders = new Metadata();
 
@@ -81,11 +83,7 @@ class ResponseMemoryTest {
                 .start();
         member = InProcessChannelBuilder.forName(name).directExecutor().build();
         parts = new Gateway.Parts(
-                member,
-                MIB,
-                MIB,
-                new BodyMemory(new MemoryAccount(MIB)),
-                new ResponseMemory(new MemoryAccount(16 * MIB)));
+                member, MIB, MIB, new BodyMemory(new MemoryAccount(MIB)), new ResponseMemory(account));
     }
 
     @AfterEach
@@ -168,6 +166,18 @@ class ResponseMemoryTest {
         assertThat(sendRequest().answer).isEqualTo(TOO_MANY);
         slow.taken.trySuccess();
         assertThat(sendRequest().answer).startsWith("{\"kvs\":");
+    }
+
+    @Test
+    void smallerResponseIsChargedUntilItsClientHasReadIt() throws Exception {
+        store(1, MIB / 2);
+        MemoryAccount.Share responses = account.share(MemoryUse.RESPONSES);
+
+        Client slow = sendRequest();
+        assertThat(responses.held()).isEqualTo(2L * stored.getSerializedSize());
+
+        slow.taken.trySuccess();
+        assertThat(responses.held()).isZero();
     }
 
     @Test

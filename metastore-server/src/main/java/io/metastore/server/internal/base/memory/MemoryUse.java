@@ -21,7 +21,7 @@ public enum MemoryUse {
     RESPONSES(Kind.OUTBOUND, 8),
     /** Held for minutes, so it is apart from the memory that is guaranteed to reads. */
     SNAPSHOTS(Kind.OUTBOUND, 8),
-    /** An observer holds this while it reads the leader, so it is apart from the memory that this read needs. */
+    /** An observer, or a call for the leader, holds this while it reads the leader, so it is apart from the memory that this read needs. */
     OBSERVERS(Kind.OUTBOUND, 4),
     EVENTS(Kind.OUTBOUND, 6);
 

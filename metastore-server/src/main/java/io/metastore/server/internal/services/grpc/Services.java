@@ -64,6 +64,7 @@ import io.metastore.server.internal.services.grpc.kv.WriteAdmission;
 import io.metastore.server.internal.services.grpc.lease.LeaseService;
 import io.metastore.server.internal.services.grpc.lease.RenewalWindows;
 import io.metastore.server.internal.services.grpc.wire.RequestMemory;
+import io.metastore.server.internal.services.grpc.wire.ReservedReads;
 import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.server.internal.services.grpc.wire.ResponseHeaders;
 import io.metastore.storage.lease.ExpiryQueue;
@@ -236,6 +237,10 @@ public final class Services {
         return new ResponseBudget(parts.account(), MemoryUse.RESPONSES);
     }
 
+    private static ReservedReads reads(Parts parts) {
+        return new ReservedReads(responses(parts), parts.pools().timer());
+    }
+
     private static KvService kvService(Parts parts, CallChecks checks, ClientWrites writes) {
         ServerConfig config = parts.config();
         StateMachine state = parts.replica().state();
@@ -315,6 +320,7 @@ public final class Services {
                         parts.config().heartbeatInterval(), parts.config().electionTimeout()),
                 parts.random()::nextLong,
                 RenewalWindows.forHeap(parts.memory().heapBytes()),
+                reads(parts),
                 parts.pools().timer()));
     }
 
@@ -359,7 +365,8 @@ public final class Services {
                 parts.gate(),
                 limit::submit,
                 parts.replica().state().store()::currentRevision,
-                parts.headers()));
+                parts.headers(),
+                reads(parts)));
     }
 
     /**

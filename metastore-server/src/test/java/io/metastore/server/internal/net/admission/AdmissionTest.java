@@ -17,6 +17,7 @@ import io.metastore.api.EtcdError;
 import io.metastore.api.rpc.AuthGrpc;
 import io.metastore.api.rpc.AuthRoleAddRequest;
 import io.metastore.api.rpc.AuthRoleDeleteRequest;
+import io.metastore.api.rpc.AuthRoleListRequest;
 import io.metastore.api.rpc.CampaignRequest;
 import io.metastore.api.rpc.ClusterGrpc;
 import io.metastore.api.rpc.Compare;
@@ -27,6 +28,7 @@ import io.metastore.api.rpc.LeaderRequest;
 import io.metastore.api.rpc.LeaseGrpc;
 import io.metastore.api.rpc.LeaseKeepAliveRequest;
 import io.metastore.api.rpc.LeaseKeepAliveResponse;
+import io.metastore.api.rpc.LeaseTimeToLiveRequest;
 import io.metastore.api.rpc.LockGrpc;
 import io.metastore.api.rpc.LockRequest;
 import io.metastore.api.rpc.MaintenanceGrpc;
@@ -46,6 +48,7 @@ import io.metastore.api.rpc.WatchRequest;
 import io.metastore.api.rpc.WatchResponse;
 import io.metastore.server.config.Flag;
 import io.metastore.server.config.ServerConfig.StorageEngine;
+import io.metastore.server.internal.net.transport.RawHttp2;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
 import io.metastore.server.internal.services.grpc.wire.Request;
 import io.metastore.server.process.Eventually;
@@ -125,9 +128,7 @@ class AdmissionTest {
         start(Map.of());
         KVGrpc.newBlockingStub(channel).put(put(MEGABYTE));
 
-        var snapshot = new Call<>(MaintenanceGrpc.getSnapshotMethod(), 0);
-        snapshot.call.sendMessage(SnapshotRequest.getDefaultInstance());
-        snapshot.call.halfClose();
+        var snapshot = unread(MaintenanceGrpc.getSnapshotMethod(), SnapshotRequest.getDefaultInstance());
         awaitMetric("used_bytes", "snapshots", 2 << 20);
 
         snapshot.call.cancel("enough", null);
@@ -147,9 +148,7 @@ class AdmissionTest {
         LeaderRequest request = LeaderRequest.newBuilder().setName(KEY).build();
         long charge = 2L * election.leader(request).getSerializedSize();
 
-        var observer = new Call<>(ElectionGrpc.getObserveMethod(), 0);
-        observer.call.sendMessage(request);
-        observer.call.halfClose();
+        var observer = unread(ElectionGrpc.getObserveMethod(), request);
         awaitMetric("used_bytes", "observers", charge);
         for (int i = 0; i < 20; i++) {
             election.proclaim(ProclaimRequest.newBuilder()
@@ -164,6 +163,75 @@ class AdmissionTest {
             assertThat(observer.responses.take().getKv().getVersion()).isEqualTo(version);
         }
         awaitMetric("used_bytes", "observers", 0);
+    }
+
+    @Test
+    void unreadLeaderResponseLosesItsMemoryToAWaitingCall() throws Exception {
+        start(Map.of());
+        var election = ElectionGrpc.newBlockingStub(channel);
+        election.campaign(CampaignRequest.newBuilder()
+                .setName(KEY)
+                .setValue(ByteString.copyFrom(new byte[MEGABYTE]))
+                .build());
+        LeaderRequest request = LeaderRequest.newBuilder().setName(KEY).build();
+        var leader = election.leader(request);
+
+        var unread = unread(ElectionGrpc.getLeaderMethod(), request);
+        awaitMetric("used_bytes", "observers", 2L * leader.getSerializedSize());
+
+        assertThat(election.leader(request).getKv()).isEqualTo(leader.getKv());
+        unread.call.request(1);
+        assertThat(unread.status.get().isOk()).isFalse();
+        awaitMetric("used_bytes", "observers", 0);
+    }
+
+    @Test
+    void unreadListsOfALeasesKeysAndOfRolesHoldMemoryUntilTheyAreCanceled() throws Exception {
+        start(Map.of());
+        TestClient client = TestClient.of(channel);
+        long lease = client.grant(0, 600);
+        var auth = AuthGrpc.newBlockingStub(channel);
+        for (int i = 0; i < 100; i++) {
+            String name = i + "x".repeat(1000);
+            client.kv().put(Requests.put(name, "").toBuilder().setLease(lease).build());
+            auth.roleAdd(AuthRoleAddRequest.newBuilder().setName(name).build());
+        }
+        var keys =
+                LeaseTimeToLiveRequest.newBuilder().setID(lease).setKeys(true).build();
+        var roles = AuthRoleListRequest.getDefaultInstance();
+        long bytes = client.leases().leaseTimeToLive(keys).getSerializedSize()
+                + auth.roleList(roles).getSerializedSize();
+
+        var calls = List.of(
+                unread(LeaseGrpc.getLeaseTimeToLiveMethod(), keys), unread(AuthGrpc.getRoleListMethod(), roles));
+        awaitMetric("used_bytes", "responses", 2 * bytes);
+
+        calls.forEach(call -> call.call.cancel("enough", null));
+        awaitMetric("used_bytes", "responses", 0);
+    }
+
+    @Test
+    void unreadJsonResponsesLoseTheirMemoryToAWaitingRead() throws Exception {
+        start(Map.of());
+        TestClient client = TestClient.of(channel);
+        client.kv().put(put(MEGABYTE));
+        long charge = 2L * client.get("k").getSerializedSize();
+
+        try (RawHttp2 unread = new RawHttp2(URI.create("http://" + endpoint()))) {
+            for (int responses = 1; responses <= 2; responses++) {
+                unread.post("/v3/kv/range", "application/json", "{\"key\":\"aw==\"}");
+                awaitMetric("used_bytes", "responses", responses * charge);
+            }
+
+            assertThat(client.get("k").getKvsCount()).isOne();
+        }
+    }
+
+    private <Q, R> Call<Q, R> unread(MethodDescriptor<Q, R> method, Q request) {
+        Call<Q, R> unread = new Call<>(method, 0);
+        unread.call.sendMessage(request);
+        unread.call.halfClose();
+        return unread;
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.metastore.server.internal.services.grpc.auth;
 
+import com.google.protobuf.MessageLite;
 import io.grpc.Context;
 import io.grpc.stub.StreamObserver;
 import io.metastore.api.EtcdError;
@@ -45,6 +46,7 @@ import io.metastore.server.internal.base.auth.Passwords;
 import io.metastore.server.internal.base.auth.Tokens;
 import io.metastore.server.internal.replication.ReadGate;
 import io.metastore.server.internal.replication.Requester;
+import io.metastore.server.internal.services.grpc.wire.ReservedReads;
 import io.metastore.server.internal.services.grpc.wire.ResponseHeaders;
 import io.metastore.server.internal.services.grpc.wire.UnaryResponse;
 import io.metastore.storage.auth.AuthChange;
@@ -79,7 +81,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
             ReadGate gate,
             BiFunction<Requester, Command, CompletableFuture<Outcome>> submit,
             LongSupplier revision,
-            ResponseHeaders headers) {}
+            ResponseHeaders headers,
+            ReservedReads reads) {}
 
     public AuthService(Parts parts) {
         this.parts = parts;
@@ -339,10 +342,8 @@ public final class AuthService extends AuthGrpc.AuthImplBase {
         });
     }
 
-    private <R> void respond(StreamObserver<R> client, Supplier<R> query) {
-        readBarrier()
-                .thenApply(now -> query.get())
-                .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+    private <R extends MessageLite> void respond(StreamObserver<R> client, Supplier<R> query) {
+        parts.reads().answer(client, () -> readBarrier().thenApply(now -> query.get()));
     }
 
     private CompletableFuture<Void> readBarrier() {

@@ -21,6 +21,7 @@ import io.metastore.api.rpc.ResignRequest;
 import io.metastore.api.rpc.ResignResponse;
 import io.metastore.api.rpc.TxnRequest;
 import io.metastore.api.rpc.TxnResponse;
+import io.metastore.server.internal.services.grpc.wire.ReservedReads;
 import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.server.internal.services.grpc.wire.UnaryResponse;
 import java.util.concurrent.CompletableFuture;
@@ -159,18 +160,20 @@ public final class ElectionService extends ElectionGrpc.ElectionImplBase {
 
     @Override
     public void leader(LeaderRequest request, StreamObserver<LeaderResponse> client) {
-        LocalClient.ofCaller(member, timer)
-                .waiters(LockWaiter.first(request.getName()))
-                .thenApply(found -> {
-                    if (found.getKvsCount() == 0) {
-                        throw EtcdError.ELECTION_NO_LEADER.exception();
-                    }
-                    return LeaderResponse.newBuilder()
-                            .setHeader(found.getHeader())
-                            .setKv(found.getKvs(0))
-                            .build();
-                })
-                .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+        LocalClient self = LocalClient.ofCaller(member, timer);
+        new ReservedReads(budget, timer).answer(client, () -> leader(self, request.getName()));
+    }
+
+    private static CompletableFuture<LeaderResponse> leader(LocalClient self, ByteString name) {
+        return self.waiters(LockWaiter.first(name)).thenApply(found -> {
+            if (found.getKvsCount() == 0) {
+                throw EtcdError.ELECTION_NO_LEADER.exception();
+            }
+            return LeaderResponse.newBuilder()
+                    .setHeader(found.getHeader())
+                    .setKv(found.getKvs(0))
+                    .build();
+        });
     }
 
     @Override

@@ -36,7 +36,6 @@ import io.metastore.storage.auth.AuthState;
 import io.metastore.storage.auth.Caller;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
 import io.metastore.storage.state.ResponseForecast;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -48,8 +47,6 @@ import org.jspecify.annotations.Nullable;
  * layers between frame and handler as gRPC allows.
  */
 public final class UnaryCalls {
-    private static final Duration MEMORY_WAIT = Duration.ofSeconds(10);
-
     private final CallChecks checks;
     private final RequestMemory requests;
     private final ResponseBudget budget;
@@ -270,12 +267,13 @@ public final class UnaryCalls {
                     return null;
                 }
             }
-            return Completions.orTimeout(turn, MEMORY_WAIT, shared.timer).handle((granted, failure) -> {
-                if (failure != null || !hold(bytes)) {
-                    throw shared.budget.refusal(bytes);
-                }
-                return null;
-            });
+            return Completions.orTimeout(turn, ResponseBudget.MAX_WAIT, shared.timer)
+                    .handle((granted, failure) -> {
+                        if (failure != null || !hold(bytes)) {
+                            throw shared.budget.refusal(bytes);
+                        }
+                        return null;
+                    });
         }
 
         private boolean take(long bytes) {

@@ -24,6 +24,7 @@ import io.metastore.server.internal.replication.lease.LeaseAuthority;
 import io.metastore.server.internal.replication.lease.LeaseAuthority.LeaseTime;
 import io.metastore.server.internal.services.grpc.auth.Access;
 import io.metastore.server.internal.services.grpc.auth.Credentials;
+import io.metastore.server.internal.services.grpc.wire.ReservedReads;
 import io.metastore.server.internal.services.grpc.wire.ResponseHeaders;
 import io.metastore.server.internal.services.grpc.wire.UnaryResponse;
 import io.metastore.storage.auth.AuthState;
@@ -102,6 +103,7 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
             long minTtlSeconds,
             LongSupplier randomId,
             RenewalWindows windows,
+            ReservedReads reads,
             ScheduledExecutorService timer) {}
 
     public LeaseService(Parts parts) {
@@ -271,10 +273,11 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
     @Override
     public void leaseTimeToLive(LeaseTimeToLiveRequest request, StreamObserver<LeaseTimeToLiveResponse> client) {
         Credentials caller = Credentials.current();
-        CompletableFuture<LeaseTimeToLiveResponse> result = request.getKeys()
-                ? parts.access.acrossChanges(Context.current(), () -> timeToLiveWithKeys(request, caller))
-                : parts.authority.timeToLive(request.getID()).thenApply(known -> timeToLive(request, known));
-        result.whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+        parts.reads.answer(
+                client,
+                () -> request.getKeys()
+                        ? parts.access.acrossChanges(Context.current(), () -> timeToLiveWithKeys(request, caller))
+                        : parts.authority.timeToLive(request.getID()).thenApply(known -> timeToLive(request, known)));
     }
 
     private CompletableFuture<LeaseTimeToLiveResponse> timeToLiveWithKeys(
@@ -326,16 +329,19 @@ public final class LeaseService extends LeaseGrpc.LeaseImplBase {
 
     @Override
     public void leaseLeases(LeaseLeasesRequest request, StreamObserver<LeaseLeasesResponse> client) {
+        parts.reads.answer(client, this::listLeases);
+    }
+
+    private CompletableFuture<LeaseLeasesResponse> listLeases() {
         Credentials caller = Credentials.current();
         Context call = Context.current();
         // There may be a million, which take a second to sort.
-        readOn(parts.readers, parts.idsByRemaining)
+        return readOn(parts.readers, parts.idsByRemaining)
                 .thenCompose(ids -> parts.access.acrossChanges(call, () -> {
                     BitSet hidden = new BitSet();
                     return checked(parts.readers, caller, permit -> refusalToList(permit, ids, hidden))
                             .thenApply(auth -> leases(ids, hidden));
-                }))
-                .whenComplete((response, failure) -> UnaryResponse.send(client, response, failure));
+                }));
     }
 
     /**

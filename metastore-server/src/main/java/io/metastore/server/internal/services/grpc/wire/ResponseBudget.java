@@ -6,6 +6,7 @@ import io.metastore.server.internal.base.memory.MemoryAccount;
 import io.metastore.server.internal.base.memory.MemoryUse;
 import io.metastore.storage.internal.Refusal;
 import io.metastore.storage.mvcc.ResponseTooLargeException;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -15,6 +16,9 @@ import java.util.concurrent.CompletableFuture;
 public final class ResponseBudget {
     /** Smaller messages need no reservation: the fixed amount of memory reserved for each open call covers them. */
     public static final long LEAST_BYTES = 16 << 10;
+
+    /** How long a unary call waits for its reservation. */
+    public static final Duration MAX_WAIT = Duration.ofSeconds(10);
 
     private static final long LARGE_BYTES = 2 << 20;
 

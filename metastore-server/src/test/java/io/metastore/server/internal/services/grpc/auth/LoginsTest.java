@@ -40,6 +40,7 @@ class LoginsTest {
                     null,
                     null,
                     null,
+                    null,
                     null));
             List<CompletableFuture<EtcdError>> errors = new ArrayList<>();
             for (int i = 0; i < 50; i++) {

@@ -29,10 +29,14 @@ import io.metastore.api.rpc.ResponseHeader;
 import io.metastore.api.rpc.UserAddOptions;
 import io.metastore.server.internal.base.auth.NoTokens;
 import io.metastore.server.internal.base.memory.ClusterLimits;
+import io.metastore.server.internal.base.memory.MemoryAccount;
+import io.metastore.server.internal.base.memory.MemoryUse;
 import io.metastore.server.internal.replication.lease.Leader;
 import io.metastore.server.internal.replication.lease.LeaseKeeper;
 import io.metastore.server.internal.services.grpc.auth.Access;
 import io.metastore.server.internal.services.grpc.auth.AccessCheck;
+import io.metastore.server.internal.services.grpc.wire.ReservedReads;
+import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.server.internal.services.grpc.wire.ResponseHeaders;
 import io.metastore.server.process.Requests;
 import io.metastore.storage.auth.AuthChange;
@@ -163,6 +167,7 @@ class LeaseServiceTest {
                 LeaseService.minTtlSeconds(Duration.ofMillis(100), ELECTION),
                 () -> randomIds.remove(),
                 new RenewalWindows(100),
+                new ReservedReads(new ResponseBudget(new MemoryAccount(1 << 20), MemoryUse.RESPONSES), timer),
                 timer));
         server = InProcessServerBuilder.forName("lease-service-test")
                 .directExecutor()

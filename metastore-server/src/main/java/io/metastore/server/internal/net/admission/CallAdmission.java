@@ -263,7 +263,9 @@ final class CallAdmission extends Http2FrameListenerDecorator {
         Http2RemoteFlowController output = connection.remote().flowController();
         List<Http2Stream> stalled = new ArrayList<>();
         connection.forEachActiveStream(stream -> {
-            if (output.hasFlowControlled(stream)
+            if (!channel.isWritable() && output.windowSize(stream) > 0) {
+                blockedOutput.remove(stream.id()); // it waits for the socket, whose progress StalledClients checks
+            } else if (output.hasFlowControlled(stream)
                     && blockedOutput
                             .computeIfAbsent(stream.id(), id -> new StallTimer())
                             .isStalledAt(output.windowSize(stream))) {

@@ -323,7 +323,7 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
         ResponseMemory.Held unary = heldResponse;
         heldResponse = null; // the connection may stay open for long
         if (unary != null && (state != State.CALLING || !status.isOk())) {
-            parts.memory().give(unary.bytes());
+            unary.release().run();
         }
         if (state != State.CALLING) {
             return;
@@ -343,22 +343,21 @@ final class GatewayCall extends ClientCall.Listener<InputStream> {
     }
 
     private void sendUnary(ResponseMemory.Held unary) {
-        long bytes = unary.bytes();
+        Runnable release = unary.release();
         ByteBuf json = Unpooled.EMPTY_BUFFER;
         try {
-            json = sink.buffer(Math.max(sizeHint(unary.message()), (int) bytes));
+            json = sink.buffer(Math.max(sizeHint(unary.message()), (int) unary.bytes()));
             new MessageWriter(json, false).write(unary.message(), route.response());
         } catch (OutOfMemoryError outOfDirectMemory) {
             json.release();
-            parts.memory().give(bytes);
+            release.run();
             // Only a large response says whether its call was a write.
             boolean isRead = !applied && unary.message().getSerializedSize() >= ResponseBudget.LEAST_BYTES;
             fail((isRead ? Refusal.RESPONSE_MEMORY.refuse() : EtcdError.TIMEOUT).status());
             return;
         }
         finish();
-        sink.whole(HttpStatus.OK, json, true, null)
-                .addListener(taken -> parts.memory().give(bytes));
+        sink.whole(HttpStatus.OK, json, true, null).addListener(taken -> release.run());
     }
 
     private static int sizeHint(Message message) {

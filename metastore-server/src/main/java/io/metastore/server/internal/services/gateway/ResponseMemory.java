@@ -45,9 +45,10 @@ final class ResponseMemory {
     /**
      * A parsed response.
      *
-     * @param bytes its charge, which for a large one is at least the size of its JSON
+     * @param bytes its charge, which is at least the size of its JSON; 0 if it is too small for one
+     * @param release releases the charge; it does not retain the message
      */
-    record Held(Message message, long bytes) {}
+    record Held(Message message, long bytes, Runnable release) {}
 
     /**
      * Parses a response.
@@ -59,12 +60,15 @@ final class ResponseMemory {
      */
     Held read(InputStream response, Message prototype, boolean applied) throws IOException {
         int size = response.available();
+        if (size < ResponseBudget.LEAST_BYTES) {
+            return new Held(parse(response, prototype), 0, () -> {});
+        }
         if (size < LARGE_BYTES) {
-            Held held = new Held(parse(response, prototype), size < ResponseBudget.LEAST_BYTES ? 0 : 2L * size);
-            if (held.bytes > 0) {
-                smaller.charge(held.bytes);
-            }
-            return held;
+            ByteString encoded = readAll(response);
+            Message message = parse(encoded, prototype);
+            long charge = 2L * size + valueBytes(encoded, prototype);
+            smaller.charge(charge);
+            return new Held(message, charge, () -> smaller.release(charge));
         }
         long ceiling = applied ? maxBytes + maxBytes / 2 : maxBytes;
         long bytes = take(0, 2L * size, ceiling);
@@ -72,23 +76,29 @@ final class ResponseMemory {
             ByteString.Output copy = ByteString.newOutput(size);
             ((Drainable) response).drainTo(copy);
             ByteString encoded = copy.toByteString();
-            bytes = take(
-                    bytes,
-                    (long) ResponseBudget.JSON_VALUE_BYTES
-                            * values(encoded.newCodedInput(), prototype.getDescriptorForType()),
-                    ceiling);
-            return new Held(parse(encoded, prototype), bytes);
+            bytes = take(bytes, valueBytes(encoded, prototype), ceiling);
+            long charge = bytes;
+            return new Held(parse(encoded, prototype), charge, () -> give(charge));
         } catch (IOException | RuntimeException | OutOfMemoryError failure) {
-            giveLarge(bytes);
+            give(bytes);
             throw failure;
         }
     }
 
     /** Parses a response without a charge. */
     static Message parse(InputStream response, Message prototype) throws IOException {
+        return parse(readAll(response), prototype);
+    }
+
+    private static ByteString readAll(InputStream response) throws IOException {
         byte[] encoded = new byte[response.available()];
         ByteStreams.readFully(response, encoded);
-        return parse(UnsafeByteOperations.unsafeWrap(encoded), prototype);
+        return UnsafeByteOperations.unsafeWrap(encoded);
+    }
+
+    private static long valueBytes(ByteString encoded, Message prototype) throws IOException {
+        return (long) ResponseBudget.JSON_VALUE_BYTES
+                * values(encoded.newCodedInput(), prototype.getDescriptorForType());
     }
 
     private static Message parse(ByteString encoded, Message prototype) throws IOException {
@@ -108,23 +118,14 @@ final class ResponseMemory {
         // Do not wait for memory: the gRPC call already did, and releases its own reservation when it closes.
         share.charge(more);
         if (taken.addAndGet(more) > ceiling) {
-            giveLarge(more);
+            give(more);
             share.refused();
             throw Refusal.RESPONSE_MEMORY.refuse().exception();
         }
         return bytes;
     }
 
-    /** Releases the charge of a {@link Held} response. */
-    void give(long bytes) {
-        if (bytes >= 2L * LARGE_BYTES) {
-            giveLarge(bytes);
-        } else if (bytes > 0) {
-            smaller.release(bytes);
-        }
-    }
-
-    private void giveLarge(long bytes) {
+    private void give(long bytes) {
         taken.addAndGet(-bytes);
         share.release(bytes);
     }

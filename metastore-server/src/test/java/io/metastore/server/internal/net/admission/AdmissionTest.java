@@ -51,6 +51,7 @@ import io.metastore.server.config.ServerConfig.StorageEngine;
 import io.metastore.server.internal.net.transport.RawHttp2;
 import io.metastore.server.internal.services.grpc.EmbeddedMember;
 import io.metastore.server.internal.services.grpc.wire.Request;
+import io.metastore.server.internal.services.grpc.wire.ResponseBudget;
 import io.metastore.server.process.Eventually;
 import io.metastore.server.process.Requests;
 import io.metastore.server.process.TestClient;
@@ -215,7 +216,8 @@ class AdmissionTest {
         start(Map.of());
         TestClient client = TestClient.of(channel);
         client.kv().put(put(MEGABYTE));
-        long charge = 2L * client.get("k").getSerializedSize();
+        // The values are the header, the entry, its key and its value.
+        long charge = 2L * client.get("k").getSerializedSize() + 4 * ResponseBudget.JSON_VALUE_BYTES;
 
         try (RawHttp2 unread = new RawHttp2(URI.create("http://" + endpoint()))) {
             for (int responses = 1; responses <= 2; responses++) {

@@ -170,11 +170,11 @@ class ResponseMemoryTest {
 
     @Test
     void smallerResponseIsChargedUntilItsClientHasReadIt() throws Exception {
-        store(1, MIB / 2);
+        store(20_000, 1);
         MemoryAccount.Share responses = account.share(MemoryUse.RESPONSES);
 
         Client slow = sendRequest();
-        assertThat(responses.held()).isEqualTo(2L * stored.getSerializedSize());
+        assertThat(responses.held()).isGreaterThanOrEqualTo(slow.answer.length());
 
         slow.taken.trySuccess();
         assertThat(responses.held()).isZero();
